@@ -93,14 +93,14 @@ final class AdminExtension implements Extension {
         Access access = core.accessControl().access();
         MvccStore store = stateMachine.store();
 
-        recentAudit = resources.audit.recent();
-        pages = resources.threadOwner.newPool("etcd-browse", 1, QUEUED_READS_MAX);
-        scans = resources.threadOwner.newPool("etcd-usage", 1, QUEUED_READS_MAX);
+        recentAudit = resources.files.audit.recent();
+        pages = resources.threads.owner.newPool("etcd-browse", 1, QUEUED_READS_MAX);
+        scans = resources.threads.owner.newPool("etcd-usage", 1, QUEUED_READS_MAX);
         QueueMetrics queues = new QueueMetrics(metrics.cairn);
         queues.register("etcd-browse", pages);
         queues.register("etcd-usage", scans);
         observer = new SelfObserver(
-                config, core, metrics, stall, peers.traffic()::handOvers, resources.threadOwner.incidents());
+                config, core, metrics, stall, peers.traffic()::handOvers, resources.threads.owner.incidents());
         timeline = observer.timeline();
         host = new HostVitals(config, observer.trends(), pages);
 

@@ -27,9 +27,9 @@ final class BackupExtension implements Extension {
         DirectoryGuard directories = resources.peers.directories();
         RecoveredState state = resources.state();
         MvccStore store = state.store();
-        boolean upgraded = resources.hadStore && directories.founding() == 0 && store.currentRevision() > 1;
+        boolean upgraded = resources.files.hadStore && directories.founding() == 0 && store.currentRevision() > 1;
         long quota = config.quotaBackendBytes() < 0 ? BackendQuota.DEFAULT_BYTES : config.quotaBackendBytes();
-        timelines = Objects.requireNonNull(resources.timelines);
+        timelines = Objects.requireNonNull(resources.files.timelines);
         BackupHost host = new BackupHost(
                 state.identity(),
                 store,
@@ -44,11 +44,11 @@ final class BackupExtension implements Extension {
                         List.of(config.memberDir(), state.walDirectory()),
                         () -> Math.max(0, quota - store.fileBytesWithoutOverhead())),
                 Outline.Limits.DEFAULT,
-                name -> resources.threadOwner.newPool(name, 1),
+                name -> resources.threads.owner.newPool(name, 1),
                 Clock.systemUTC(),
                 NanoClock.SYSTEM);
         backups = new ScheduledBackups(
-                config.backups().orElseThrow(), resources.bucket, host, resources.metrics.backups());
+                config.backups().orElseThrow(), resources.files.bucket, host, resources.metrics.backups());
         admin.reportBackups(backups::status);
     }
 

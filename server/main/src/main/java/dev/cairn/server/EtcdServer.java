@@ -113,14 +113,14 @@ public final class EtcdServer implements AutoCloseable {
             return new MemberCore(
                     resources.config,
                     resources.state(),
-                    resources.tokens,
-                    resources.hasher,
+                    resources.credentials.tokens(),
+                    resources.credentials.hasher(),
                     resources.meter,
                     environment);
         } catch (RuntimeException e) {
             // The parts load their tables, which may be damaged. A repair in this process needs the files closed.
-            resources.audit.close();
-            resources.boot.close();
+            resources.files.audit.close();
+            resources.files.boot.close();
             throw e;
         }
     }
@@ -129,7 +129,7 @@ public final class EtcdServer implements AutoCloseable {
     private List<Extension> newExtensions(AdminExtension admin) {
         List<Extension> all = new ArrayList<>();
         all.add(admin);
-        all.add(new AuditExtension(resources.audit, core.accessControl().access()));
+        all.add(new AuditExtension(resources.files.audit, core.accessControl().access()));
         if (resources.config.enableV2()) {
             all.add(new V2Api(resources, core, services, logins.forV2()));
         }
@@ -164,7 +164,7 @@ public final class EtcdServer implements AutoCloseable {
         if (stateMachine.apply().appliedIndex() > 0) {
             core.housekeeping().checkBeforeServing();
         }
-        resources.peers.introduce(resources.boot.introduced());
+        resources.peers.introduce(resources.files.boot.introduced());
         threads.loops.start(
                 core.raftLoop(),
                 replication.log(),
@@ -285,7 +285,7 @@ public final class EtcdServer implements AutoCloseable {
             CompletableFuture<?> ready, CompletableFuture<Throwable> failure, Runnable serve, Runnable close) {
         return new Supervisor.Run(
                 cluster(),
-                resources.storeWasUsed,
+                resources.files.storeWasUsed,
                 store()::sizeInUse,
                 resources.peers.repairs(),
                 scrub::damage,
@@ -354,11 +354,11 @@ public final class EtcdServer implements AutoCloseable {
         resources.pools.shutdown();
         resources.tracing.close();
         extensions.forEach(Extension::close);
-        resources.incoming.close();
+        resources.files.incoming.close();
 
         store().flusher().beginClose();
         threads.flush.stop();
         resources.pools.segments.shutdown();
-        resources.boot.close();
+        resources.files.boot.close();
     }
 }

@@ -32,9 +32,9 @@ final class Logins {
 
     Logins(ServerResources resources, AccessControl control) {
         this.control = control;
-        hasher = resources.hasher;
+        hasher = resources.credentials.hasher();
         inTurn = new FairExecutor(resources.pools.passwords);
-        verifier = new PasswordVerifier(hasher, resources.random, REMEMBERED_PASSWORDS_MAX);
+        verifier = new PasswordVerifier(hasher, resources.credentials.random(), REMEMBERED_PASSWORDS_MAX);
     }
 
     /** @param asCaller proposes as the user who makes the call */

@@ -68,7 +68,7 @@ final class MemberHealth implements HealthSource, HealthHandlers.HealthCounter {
 
     @Override
     public boolean isAuditBlocked() {
-        return resources.audit.isBlocked();
+        return resources.files.audit.isBlocked();
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.cairn.member.thread.DutyThread;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.member.thread.WatchedLoop;
 import dev.cairn.telemetry.metrics.CairnMetrics;
+import dev.cairn.threads.ThreadOwner;
 import dev.cairn.transport.net.EventLoops;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +19,9 @@ import java.util.function.ToLongFunction;
 final class MemberThreads {
     /** A loop counts as stalled after this time plus two election timeouts: before the requests in it time out. */
     private static final Duration STALL_LIMIT = Duration.ofSeconds(3);
+
+    /** Creates all threads of the member, also those of its pools. */
+    final ThreadOwner owner;
 
     final LoopThreads loops;
     final DutyThread flush;
@@ -34,12 +38,13 @@ final class MemberThreads {
     /** @param alone whether the cluster has no other member */
     MemberThreads(EventLoops network, BooleanSupplier alone, BiConsumer<String, Throwable> onFailure) {
         this.network = network;
-        flush = new DutyThread(network.threads(), "etcd-flush", onFailure);
-        watch = new DutyThread(network.threads(), "etcd-watch", onFailure);
-        house = new DutyThread(network.threads(), "etcd-house", onFailure);
-        scrub = new DutyThread(network.threads(), "etcd-scrub", onFailure);
-        watchdog = new DutyThread(network.threads(), "etcd-watchdog", onFailure);
-        loops = new LoopThreads(network.threads(), alone, onFailure);
+        owner = network.threads();
+        flush = new DutyThread(owner, "etcd-flush", onFailure);
+        watch = new DutyThread(owner, "etcd-watch", onFailure);
+        house = new DutyThread(owner, "etcd-house", onFailure);
+        scrub = new DutyThread(owner, "etcd-scrub", onFailure);
+        watchdog = new DutyThread(owner, "etcd-watchdog", onFailure);
+        loops = new LoopThreads(owner, alone, onFailure);
         wakeRaft = network.oncePerPoll(loops::runRaft, loops::wakeRaft);
     }
 
@@ -54,8 +59,8 @@ final class MemberThreads {
         watched.forEach(loop -> metrics.loopStalled(loop.name(), false));
         return new Watchdog(
                 watched,
-                network.threads()::alive,
-                network.threads()::cpuNanosIfRunnable,
+                owner::alive,
+                owner::cpuNanosIfRunnable,
                 STALL_LIMIT.plusMillis(2 * electionTimeoutMillis),
                 metrics::loopStalled,
                 System.nanoTime());

@@ -94,7 +94,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
 
     @Override
     public ThreadOwner threads() {
-        return resources.threadOwner;
+        return resources.threads.owner;
     }
 
     @Override
@@ -114,7 +114,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
 
     @Override
     public IncomingSnapshots receivedStores() {
-        return resources.incoming;
+        return resources.files.incoming;
     }
 
     @Override
@@ -128,7 +128,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
                 state.store().quotas(),
                 new DirectoryGuard(
                         resources.config,
-                        resources.directoryIds,
+                        resources.files.directoryIds,
                         cluster::view,
                         inbox,
                         this::wakeHouse,
@@ -142,7 +142,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
 
     @Override
     public ApplyLoop.EntryListener onApplied(ApplyLoop.EntryListener core) {
-        Timelines followed = resources.timelines;
+        Timelines followed = resources.files.timelines;
         if (followed == null) {
             return core;
         }
@@ -155,12 +155,12 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
 
     @Override
     public void leaseExpired(Revocation ended) {
-        resources.audit.leaseExpired(ended);
+        resources.files.audit.leaseExpired(ended);
     }
 
     @Override
     public void leaseEnded(String user, Revocation ended) {
-        resources.audit.leaseEnded(user, ended);
+        resources.files.audit.leaseEnded(user, ended);
     }
 
     @Override
@@ -170,7 +170,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
 
     @Override
     public @Nullable String replacementRefusal() {
-        return resources.audit.isBlocked() ? "the peer cannot write its audit" : copyRefusal.get();
+        return resources.files.audit.isBlocked() ? "the peer cannot write its audit" : copyRefusal.get();
     }
 
     @Override
@@ -185,7 +185,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
 
     @Override
     public void audit(String call, String subject, String outcome) {
-        resources.audit.administered(call, subject, outcome);
+        resources.files.audit.administered(call, subject, outcome);
     }
 
     @Override

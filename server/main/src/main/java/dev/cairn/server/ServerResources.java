@@ -1,40 +1,20 @@
 package dev.cairn.server;
 
-import dev.cairn.admin.audit.AuditLog;
-import dev.cairn.auth.password.PasswordHasher;
-import dev.cairn.backup.remote.BackupBucket;
-import dev.cairn.backup.schedule.ScheduledBackups;
-import dev.cairn.backup.schedule.Timelines;
-import dev.cairn.cluster.bootstrap.Bootstrap;
 import dev.cairn.cluster.bootstrap.BootstrapServices;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.access.TokenProvider;
-import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.StartException;
-import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
-import dev.cairn.member.meter.StorageMeter;
-import dev.cairn.member.repair.Supervisor;
 import dev.cairn.memory.MemoryPlan;
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.rpc.WaitingReads;
 import dev.cairn.rpc.WatchService;
-import dev.cairn.storage.directory.DataDirectory;
-import dev.cairn.storage.install.IncomingSnapshots;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.tracing.Tracing;
-import dev.cairn.threads.ThreadOwner;
 import dev.cairn.transport.tls.PeerTls;
-import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a member has before its core exists, and what its services and extensions share: threads, connections to other
@@ -44,39 +24,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerResources {
     final ServerConfig config;
-    final Metrics metrics;
     final MemberHost host;
-    final SecureRandom random = new SecureRandom();
 
-    final ThreadOwner threadOwner;
-    final WorkerPools pools;
-    final WaitingReads waitingReads;
     final MemberThreads threads;
-    final TokenProvider tokens;
+    final WorkerPools pools;
+    final Credentials credentials;
     final PeerLinks peers;
+    final MemberFiles files;
+
+    final Metrics metrics;
+    final MemberMeter meter;
+    final Tracing tracing;
 
     /** Completes when this member has been removed from its cluster. */
     final CompletableFuture<Void> removed = new CompletableFuture<>();
-
-    /** Whether the data directory had a store before this start. */
-    final boolean hadStore;
-
-    /** What {@link Supervisor#isUsed} says of the store before this run has applied an entry. */
-    final boolean storeWasUsed;
-
-    final Bootstrap.Result boot;
-    final DirectoryIdFile directoryIds;
-    final AuditLog audit;
-    final Tracing tracing;
-    final IncomingSnapshots incoming;
-    final PasswordHasher hasher;
-    final MemberMeter meter;
-
-    /** Null unless backups are uploaded. */
-    final @Nullable BackupBucket bucket;
-
-    /** Null without scheduled backups. */
-    final @Nullable Timelines timelines;
 
     /** @param alone whether the cluster has no other member; not called before the loops start */
     ServerResources(
@@ -90,32 +51,14 @@ final class ServerResources {
         this.config = config;
         this.metrics = metrics;
         this.host = host;
-        bucket = ScheduledBackups.openBucket(config);
-        threadOwner = host.loops().threads();
-        pools = new WorkerPools(threadOwner, new QueueMetrics(metrics.cairn));
-        waitingReads = new WaitingReads(memory.account(MemoryUse.RESPONSES), pools.readers);
         threads = new MemberThreads(host.loops(), alone, host.onFailure());
-        StorageMeter storageMeter = new StorageMeter(metrics);
-        tokens = TokenProviders.open(config, random, host.skippedNanos(), this::isBesideEtcd);
+        pools = new WorkerPools(threads.owner, new QueueMetrics(metrics.cairn), memory);
+        credentials = Credentials.open(config, host, this::isBesideEtcd);
         peers = new PeerLinks(config, host.loops(), peerTls, host.routes(), metrics, () -> removed.complete(null));
-
-        hadStore = DataDirectory.hasStore(config.memberDir());
-        boot = bootstrap(memory, peerTls, storageMeter);
-        storeWasUsed = Supervisor.isUsed(state().store());
-        try {
-            directoryIds = boot.openDirectoryIds(random::nextLong);
-            // After the data directory, whose lock a previous process may still hold together with the audit's.
-            audit = AuditExtension.openLog(config, metrics, threadOwner);
-        } catch (StartException e) {
-            boot.close();
-            throw e;
-        }
-
+        var lookups = new BootstrapServices(peers.queries(), new SystemNames(), host.loops(), peerTls::expectName);
+        files = new MemberFiles(config, memory, metrics, host, pools, lookups);
         tracing = Tracing.of(config, WatchService::notice);
-        incoming = newIncomingSnapshots(storageMeter);
-        hasher = new PasswordHasher(random, config.bcryptCost());
         meter = new MemberMeter(metrics, state().identity().memberId(), config);
-        timelines = config.backups().isEmpty() ? null : openTimelines();
     }
 
     private boolean isBesideEtcd() {
@@ -124,31 +67,6 @@ final class ServerResources {
 
     /** The member's identity, log and store. */
     RecoveredState state() {
-        return boot.state();
-    }
-
-    /** Opens the data directory and the store, and finds out the member's identity. A joining member asks its peers. */
-    private Bootstrap.Result bootstrap(MemoryPlan memory, PeerTls peerTls, StorageMeter storageMeter)
-            throws StartException, InterruptedException {
-        var lookups = new BootstrapServices(peers.queries(), new SystemNames(), host.loops(), peerTls::expectName);
-        Consumer<Throwable> onStoreFailure = failure -> host.onFailure().accept("etcd-flush", failure);
-        return Bootstrap.run(config, memory, host.storage(), onStoreFailure, storageMeter, pools.segments, lookups);
-    }
-
-    private IncomingSnapshots newIncomingSnapshots(StorageMeter storageMeter) {
-        return new IncomingSnapshots(
-                state().identity(),
-                state().snapshots(),
-                config.memberDir().resolve("snap"),
-                config.memberDir().resolve("lmdb"),
-                host.storage()::replacement,
-                pools.storeWork,
-                storageMeter);
-    }
-
-    private Timelines openTimelines() {
-        MvccStore store = state().store();
-        return new Timelines(
-                state().walDirectory(), directoryIds.directory(), store, store.appliedState(), random::nextLong);
+        return files.boot.state();
     }
 }

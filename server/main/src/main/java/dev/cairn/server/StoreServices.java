@@ -37,7 +37,7 @@ record StoreServices(
                 access,
                 stateMachine.headers(),
                 resources.pools.readers,
-                resources.waitingReads,
+                resources.pools.waitingReads,
                 resources.host.loops().decoders(),
                 resources.config.maxTxnOps(),
                 resources.config.maxRequestBytes());
@@ -54,7 +54,7 @@ record StoreServices(
                 access,
                 replication::nextId,
                 resources.pools.readers,
-                resources.waitingReads);
+                resources.pools.waitingReads);
         return new StoreServices(kv.bind(), watch.bind(), lease.bind(), proposer);
     }
 }

@@ -59,9 +59,9 @@ final class V2Api implements Extension {
     private final ExpiredDirectorySweeper sweeper;
 
     V2Api(ServerResources resources, MemberCore core, ClientServices v3, AdminHandlers.Users users) {
-        audit = resources.audit;
+        audit = resources.files.audit;
         readers = resources.pools.readers;
-        waitingReads = resources.waitingReads;
+        waitingReads = resources.pools.waitingReads;
         Metrics metrics = resources.metrics;
         Replication replication = core.replication();
         status = replication.status();

@@ -1,0 +1,21 @@
+package dev.cairn.server;
+
+import dev.cairn.auth.password.PasswordHasher;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.access.TokenProvider;
+import dev.cairn.member.access.TokenProviders;
+import dev.cairn.member.api.StartException;
+import java.security.SecureRandom;
+import java.util.function.BooleanSupplier;
+
+/** How a member issues tokens and hashes passwords. Thread-safe. */
+record Credentials(SecureRandom random, TokenProvider tokens, PasswordHasher hasher) {
+    /** @param besideEtcd whether a member of the cluster runs etcd */
+    static Credentials open(ServerConfig config, MemberHost host, BooleanSupplier besideEtcd) throws StartException {
+        SecureRandom random = new SecureRandom();
+        return new Credentials(
+                random,
+                TokenProviders.open(config, random, host.skippedNanos(), besideEtcd),
+                new PasswordHasher(random, config.bcryptCost()));
+    }
+}
