@@ -51,6 +51,7 @@
     <module>server/cluster</module>
     <module>server/v2</module>
     <module>server/main</module>
+    <module>server/training</module>
     <module>server/etcdutl</module>
     <module>server/proxy</module>
     <module>support/libraries</module>
@@ -305,6 +306,11 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-training</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

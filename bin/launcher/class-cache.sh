@@ -153,7 +153,8 @@ run_training() {
 
 record_cache() {
     if [ "$java_version" -lt 25 ]; then
-        run_training -XX:TieredStopAtLevel=1 -XX:ArchiveClassesAtExit="$work/cache" dev.cairn.server.TrainingRun "$work"
+        run_training -XX:TieredStopAtLevel=1 -XX:ArchiveClassesAtExit="$work/cache" \
+            dev.cairn.training.TrainingRun "$work"
         return
     fi
     # In one step, the first JVM would start the second and stay in memory. Machine code is left out, because an image
@@ -161,7 +162,7 @@ record_cache() {
     # The run collects no profiles, and compiles only what it calls often: see docs/internals/decisions/0035-warm-up.md.
     run_training -XX:TieredStopAtLevel=2 -XX:Tier3InvocationThreshold=500 -XX:Tier3MinInvocationThreshold=250 \
         -XX:Tier3CompileThreshold=5000 \
-        -XX:AOTMode=record -XX:AOTConfiguration="$work/record" dev.cairn.server.TrainingRun "$work" &&
+        -XX:AOTMode=record -XX:AOTConfiguration="$work/record" dev.cairn.training.TrainingRun "$work" &&
         run_training -XX:AOTMode=create -XX:AOTConfiguration="$work/record" -XX:AOTCacheOutput="$work/cache" \
             -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching
 }

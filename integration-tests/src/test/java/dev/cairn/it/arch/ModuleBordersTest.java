@@ -59,6 +59,7 @@ class ModuleBordersTest {
             cluster: storage transport
             v2: rpc cluster
             server: v2 backup console
+            training: server
             proxy: peers telemetry transport
             """;
 
@@ -335,9 +336,9 @@ class ModuleBordersTest {
     }
 
     @Test
-    void shouldEndTheProcessInOnePlace() {
+    void shouldEndTheProcessOnlyInPrograms() {
         noClasses()
-                .that(not(resideInAnyPackage("dev.cairn.server")))
+                .that(not(resideInAnyPackage("dev.cairn.server", "dev.cairn.training")))
                 .should()
                 .callMethod(System.class, "exit", int.class)
                 .orShould()

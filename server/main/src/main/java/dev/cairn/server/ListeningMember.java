@@ -96,7 +96,7 @@ public final class ListeningMember {
         return content;
     }
 
-    List<SocketAddress> clientAddresses() {
+    public List<SocketAddress> clientAddresses() {
         return clients.addresses();
     }
 

@@ -65,9 +65,14 @@ public final class Main {
     private static final String TERMINAL = "cairn.terminal";
 
     /** Completes when the member of this process serves clients. */
-    static final CompletableFuture<ListeningMember> SERVING = new CompletableFuture<>();
+    private static final CompletableFuture<ListeningMember> SERVING = new CompletableFuture<>();
 
     private Main() {}
+
+    /** Blocks until the member that {@link #main} runs on another thread serves clients. */
+    public static ListeningMember awaitServing() {
+        return SERVING.join();
+    }
 
     public static void main(String[] commandLine) throws InterruptedException {
         String[] arguments = ProcessName.adopt("etcd", commandLine);

@@ -135,7 +135,7 @@ public final class SelfSignedCertificate {
     }
 
     /** Returns a certificate for the public key of an EC or RSA pair, signed with its private key. */
-    static byte[] sign(
+    public static byte[] sign(
             KeyPair pair, String issuer, String subject, Instant start, Instant end, ExtensionsGenerator extensions)
             throws IOException, GeneralSecurityException {
         boolean rsa = pair.getPublic().getAlgorithm().equals("RSA");
@@ -172,7 +172,8 @@ public final class SelfSignedCertificate {
         return names.toArray(GeneralName[]::new);
     }
 
-    static void write(Path file, String type, byte[] encoded) throws IOException {
+    /** Replaces a file by one PEM block, which only its owner may read. */
+    public static void write(Path file, String type, byte[] encoded) throws IOException {
         StringWriter text = new StringWriter();
         try (PemWriter writer = new PemWriter(text)) {
             writer.writeObject(new PemObject(type, encoded));

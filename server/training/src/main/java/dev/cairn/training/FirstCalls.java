@@ -1,4 +1,4 @@
-package dev.cairn.server;
+package dev.cairn.training;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.crypto.tls.DialTls;
@@ -39,12 +39,12 @@ import java.util.concurrent.TimeUnit;
  * then contains the classes for them, and the next server answers its first call sooner. It writes keys, so only
  * {@link TrainingRun} may use it.
  */
-final class ClassCacheWarmup {
+final class FirstCalls {
     private static final int SECONDS_MAX = 20;
     private static final ByteString KEY = ByteString.copyFromUtf8("rehearsal/1");
     private static final ByteString END = ByteString.copyFromUtf8("rehearsal0");
 
-    private ClassCacheWarmup() {}
+    private FirstCalls() {}
 
     /** The certificate of the server is not verified. */
     static void call(SocketAddress server, boolean tls) throws StatusException, InterruptedException, IOException {

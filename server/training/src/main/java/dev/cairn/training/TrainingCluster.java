@@ -1,11 +1,12 @@
-package dev.cairn.server;
+package dev.cairn.training;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.crypto.tls.DialTls;
 import dev.cairn.crypto.tls.TlsPath;
+import dev.cairn.server.ListeningMember;
+import dev.cairn.server.MemberHost;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.net.EventLoops;
-import dev.cairn.transport.tls.TrainingCertificates;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.cairn.server;
+package dev.cairn.training;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.TxnOps;

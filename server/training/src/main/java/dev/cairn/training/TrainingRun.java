@@ -1,4 +1,4 @@
-package dev.cairn.server;
+package dev.cairn.training;
 
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
@@ -6,9 +6,9 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.crypto.ProcessTls;
 import dev.cairn.member.api.RequestText;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.server.Main;
 import dev.cairn.telemetry.logging.StartConfigurator;
 import dev.cairn.transport.net.EventLoops;
-import dev.cairn.transport.tls.TrainingCertificates;
 import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,10 +71,9 @@ public final class TrainingRun {
                     return null;
                 }))
                 .start();
-        List<SocketAddress> addresses = Main.SERVING.join().clientAddresses();
+        List<SocketAddress> addresses = Main.awaitServing().clientAddresses();
         for (int i = 0; i < addresses.size(); i++) {
-            ClassCacheWarmup.call(
-                    addresses.get(i), config.listenClientUrls().get(i).tls());
+            FirstCalls.call(addresses.get(i), config.listenClientUrls().get(i).tls());
         }
     }
 

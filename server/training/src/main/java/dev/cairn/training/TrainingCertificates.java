@@ -1,5 +1,6 @@
-package dev.cairn.transport.tls;
+package dev.cairn.training;
 
+import dev.cairn.transport.tls.SelfSignedCertificate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -19,7 +20,7 @@ import org.bouncycastle.asn1.x509.KeyUsage;
  * Files for mutual TLS on 127.0.0.1 with RSA, as most clusters have them. Only for the run that records the class
  * cache: the authority and the member have the same key, because a key takes long to generate. Immutable.
  */
-public record TrainingCertificates(Path authority, Path certificate, Path key) {
+record TrainingCertificates(Path authority, Path certificate, Path key) {
     private static final String ISSUER = "CN=training-ca";
     private static final int KEY_BITS = 2048;
 
@@ -27,7 +28,7 @@ public record TrainingCertificates(Path authority, Path certificate, Path key) {
     private static final Instant END = Instant.parse("9999-01-01T00:00:00Z");
 
     /** Writes new files to an existing directory. */
-    public static TrainingCertificates create(Path directory) throws IOException, GeneralSecurityException {
+    static TrainingCertificates create(Path directory) throws IOException, GeneralSecurityException {
         TrainingCertificates files = new TrainingCertificates(
                 directory.resolve("ca.pem"), directory.resolve("cert.pem"), directory.resolve("key.pem"));
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
