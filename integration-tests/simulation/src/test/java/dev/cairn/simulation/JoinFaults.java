@@ -232,7 +232,8 @@ final class JoinFaults implements MembershipFaults {
     @Override
     public boolean isBeyondQuorum() {
         List<Member> voters = newestVoters();
-        long kept = voters.stream().filter(voter -> !lostIds.contains(voter.id())).count();
+        long kept =
+                voters.stream().filter(voter -> !lostIds.contains(voter.id())).count();
         return !voters.isEmpty() && kept <= voters.size() / 2 && simulation.anyLeader() == null;
     }
 

@@ -60,12 +60,14 @@ class JoinsTest {
         outcomes.stream()
                 .flatMap(outcome -> outcome.joins().remedies().stream().distinct())
                 .forEach(remedy -> remedies.merge(remedy, 1, Integer::sum));
-        long quorumLost = outcomes.stream().filter(Simulation.Outcome::quorumLost).count();
+        long quorumLost =
+                outcomes.stream().filter(Simulation.Outcome::quorumLost).count();
         System.out.println("simulated " + outcomes.size() + " clusters: " + quorumLost
                 + " lost the volumes of a quorum, and these needed a person: " + remedies);
         assertThat(outcomes).anyMatch(outcome -> outcome.joins().losses() > 0);
         assertThat(outcomes)
-                .filteredOn(outcome -> outcome.quorumLost() || !outcome.joins().remedies().isEmpty())
+                .filteredOn(outcome ->
+                        outcome.quorumLost() || !outcome.joins().remedies().isEmpty())
                 .hasSizeLessThan(outcomes.size() / 4);
     }
 

@@ -232,7 +232,12 @@ final class MemberChecks {
         durable.sends(message);
         if (isReadBack(message)) {
             long inMemory = log.firstIndex();
-            invariants.readsBack(id, message.logTerm(), message.entries().stream().filter(entry -> entry.index() < inMemory).toList());
+            invariants.readsBack(
+                    id,
+                    message.logTerm(),
+                    message.entries().stream()
+                            .filter(entry -> entry.index() < inMemory)
+                            .toList());
         }
         if (message.type() == MessageType.READ_INDEX_RESP) {
             invariants.grantsRead(message.to(), confirmedAt());
@@ -313,8 +318,7 @@ final class MemberChecks {
         } else if (!machine.volume().isRestored()) {
             model.compareRest(machine, core, index);
             if (random.nextInt(LEASES_ONE_IN) == 0) {
-                model.compareCounts(
-                                machine, store, world.options().workload().keys(), random);
+                model.compareCounts(machine, store, world.options().workload().keys(), random);
                 model.compareLeases(machine, lessor, store.currentRevision());
             }
         }

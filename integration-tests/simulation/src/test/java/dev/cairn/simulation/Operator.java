@@ -84,7 +84,8 @@ final class Operator {
         SimProcess newest = newestProcess();
         return newest != null
                 && newest.cluster.view().members().stream()
-                        .anyMatch(member -> !set.lists(member) && !world.clusters().serving().isRemoved(member.id()));
+                        .anyMatch(member -> !set.lists(member)
+                                && !world.clusters().serving().isRemoved(member.id()));
     }
 
     private boolean awaitsWitness() {

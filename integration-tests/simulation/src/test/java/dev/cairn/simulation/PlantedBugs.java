@@ -372,7 +372,9 @@ enum PlantedBugs {
         @Override
         @Nullable
         Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
-            return answer != null && answer.kind() == Presence.Kind.EMPTY ? agreement(config, answer.peerUrls()) : answer;
+            return answer != null && answer.kind() == Presence.Kind.EMPTY
+                    ? agreement(config, answer.peerUrls())
+                    : answer;
         }
     }),
 
@@ -447,7 +449,8 @@ enum PlantedBugs {
     /** The answer of an empty peer that has the same list as the member with these flags. */
     private static Presence agreement(ServerConfig config, List<String> peerUrls) {
         try {
-            return new Presence(Presence.Kind.EMPTY, peerUrls, FoundingPlan.of(config).clusterId(), List.of(), "", false);
+            return new Presence(
+                    Presence.Kind.EMPTY, peerUrls, FoundingPlan.of(config).clusterId(), List.of(), "", false);
         } catch (StartException e) {
             throw new AssertionError(e);
         }
@@ -461,7 +464,13 @@ enum PlantedBugs {
                 if (answer == null || answer.kind() != kind) {
                     return answer;
                 }
-                return new Presence(kind, List.of(url), answer.clusterId(), answer.members(), answer.directoryIds(), answer.hasLeader());
+                return new Presence(
+                        kind,
+                        List.of(url),
+                        answer.clusterId(),
+                        answer.members(),
+                        answer.directoryIds(),
+                        answer.hasLeader());
             }
         };
     }

@@ -138,8 +138,7 @@ final class SimBootstrap {
             throw new EmptiedDirectoryException(running);
         }
         // A twin does not get as far as the network.
-        if (world.machineAt(machine.url()) != machine
-                || (founds ? started && ownId == first.id() : own == null)) {
+        if (world.machineAt(machine.url()) != machine || (founds ? started && ownId == first.id() : own == null)) {
             throw new StartException("the cluster does not expect this member");
         }
         identity = new MemberIdentity(identity.clusterId(), founds ? first.id() : ownId);

@@ -104,7 +104,8 @@ final class SimHandshakes {
                 && process.isAlive()
                 && process.isAwake()
                 && world.network().connects(machine.address(), peer.member().address())
-                && peer.cluster.identity().clusterId() == process.cluster.identity().clusterId();
+                && peer.cluster.identity().clusterId()
+                        == process.cluster.identity().clusterId();
     }
 
     private void meet(SimHandshakes peer) {

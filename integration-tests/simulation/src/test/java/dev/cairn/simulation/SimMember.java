@@ -325,7 +325,8 @@ final class SimMember {
                         || failure instanceof IllegalStateException
                         || Damage.runbookFor(failure) != Runbook.MEMBER_DOWN);
         // An empty member ends in order to read a new list.
-        expected |= failure instanceof StartException && String.valueOf(failure.getMessage()).contains(NEW_LIST);
+        expected |= failure instanceof StartException
+                && String.valueOf(failure.getMessage()).contains(NEW_LIST);
         if (!disk().isCut() && !bug.tolerates(failure) && !expected) {
             throw new AssertionError(this + " failed", failure);
         }
@@ -389,6 +390,8 @@ final class SimMember {
 
     @Override
     public String toString() {
-        return config.autoJoin() ? first.name() : "m" + Long.toHexString(address()).substring(0, 4);
+        return config.autoJoin()
+                ? first.name()
+                : "m" + Long.toHexString(address()).substring(0, 4);
     }
 }

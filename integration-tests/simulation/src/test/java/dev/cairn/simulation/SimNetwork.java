@@ -168,7 +168,10 @@ final class SimNetwork {
     private static boolean conflict(@Nullable Host one, Host other) {
         Introduction first = one == null ? null : one.introduction();
         Introduction second = other.introduction();
-        return first != null && second != null && (first.clusterId() != second.clusterId() || DirectoryIds.conflict(first.directoryIds(), second.directoryIds()));
+        return first != null
+                && second != null
+                && (first.clusterId() != second.clusterId()
+                        || DirectoryIds.conflict(first.directoryIds(), second.directoryIds()));
     }
 
     /** Transmits the messages of a member. */

@@ -62,7 +62,8 @@ final class SimPeerPort implements SimNetwork.Host {
         if (process == null || world.losses() == null) {
             return null;
         }
-        return new SimNetwork.Introduction(process.cluster.identity().clusterId(), process.handshakes().introduction());
+        return new SimNetwork.Introduction(
+                process.cluster.identity().clusterId(), process.handshakes().introduction());
     }
 
     @Override
@@ -72,7 +73,7 @@ final class SimPeerPort implements SimNetwork.Host {
                 || (process != null
                         && message.to() == id()
                         && process.cluster.identity().clusterId() == introduction.clusterId()
-&& process.handshakes().admits(message.from(), introduction.directoryIds()));
+                        && process.handshakes().admits(message.from(), introduction.directoryIds()));
     }
 
     @Override

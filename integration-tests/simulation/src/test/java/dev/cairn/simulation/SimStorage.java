@@ -147,7 +147,8 @@ final class SimStorage {
             public void save(RepairRecord record) throws IOException {
                 super.save(world.bug().onRepairRecord(record));
                 // Without damage, a member that has a new ID must keep all files of the old one.
-                boolean hasNewId = record.step() == RepairRecord.Step.SETTING_ASIDE || record.step() == RepairRecord.Step.JOINING;
+                boolean hasNewId =
+                        record.step() == RepairRecord.Step.SETTING_ASIDE || record.step() == RepairRecord.Step.JOINING;
                 if (machine.config().autoJoin() && hasNewId) {
                     oldFiles.giveUp();
                 }

@@ -37,7 +37,11 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         this.world = world;
         supervisor = new Supervisor(machine.config(), machine.storage().repairFiles(machine, world), this);
         slot = new SimSlot(
-                world.scheduler(), machine.clock(), machine + "main", () -> machine.supervision() == this, machine::exit);
+                world.scheduler(),
+                machine.clock(),
+                machine + "main",
+                () -> machine.supervision() == this,
+                machine::exit);
         slot.start(List.of(this));
     }
 
@@ -46,7 +50,8 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         supervisor.doWork(nowNanos);
         slot.busyUntil(machine.disk().freeAt());
         if (supervisor.isOver()) {
-            machine.exit(Objects.requireNonNullElse(supervisor.failure(), new StartException("removed or turned away")));
+            machine.exit(
+                    Objects.requireNonNullElse(supervisor.failure(), new StartException("removed or turned away")));
         }
         return 0;
     }
@@ -104,7 +109,8 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
             if (process == null) {
                 respond.accept(null);
             } else {
-                process.execute(() -> process.core.replacements().serve(request, member -> true, true, respond::accept));
+                process.execute(
+                        () -> process.core.replacements().serve(request, member -> true, true, respond::accept));
             }
         };
         call(peer, TIMEOUT_NANOS, serve, answer -> {

@@ -252,7 +252,10 @@ final class Simulation {
         for (SimMember member : members.values()) {
             SimProcess process = member.process();
             SimSupervision main = member.supervision();
-            text.append('\n').append(member).append(": ").append(process != null ? process.raftStatus() : main != null ? main.waitingFor() : "down");
+            text.append('\n')
+                    .append(member)
+                    .append(": ")
+                    .append(process != null ? process.raftStatus() : main != null ? main.waitingFor() : "down");
         }
         return text.toString();
     }
@@ -549,7 +552,9 @@ final class Simulation {
             }
             if (seconds == REPAIRS_SECONDS_MAX) {
                 throw new AssertionError("liveness: not whole after all faults have ended: "
-                        + members().stream().filter(member -> !member.isRemoved() && !member.isWhole()).toList());
+                        + members().stream()
+                                .filter(member -> !member.isRemoved() && !member.isWhole())
+                                .toList());
             }
             // A long wait is cheaper without clients.
             quiet = seconds >= HOPELESS_SECONDS;

@@ -45,7 +45,9 @@ class SimulationTest {
         seedsWith(ExtraLoad::floods, 1).forEach(seed -> outcomes.add(run(seed)));
         seedsWith(ExtraLoad::users, 3).forEach(seed -> outcomes.add(run(seed)));
         // Other faults interrupt the returning leaders in some runs, and any change of the server changes in which.
-        for (long seed = FIXED + 1; seed <= SEEDS_MAX && outcomes.stream().allMatch(outcome -> outcome.readPastReplaced() == 0); seed++) {
+        for (long seed = FIXED + 1;
+                seed <= SEEDS_MAX && outcomes.stream().allMatch(outcome -> outcome.readPastReplaced() == 0);
+                seed++) {
             if (Simulation.Scenario.of(seed) == Simulation.Scenario.RETURNS) {
                 outcomes.add(run(seed));
             }

@@ -44,7 +44,8 @@ public record Workload(
     /** Two clients that write and read a few small keys, at any member. */
     public static Workload light(SplittableRandom random) {
         Map<Kind, Integer> kinds = new EnumMap<>(Map.of(Kind.PUT, 4, Kind.TXN, 2, Kind.LIST, 1));
-        return new Workload(new Weights<>(kinds), 2, new Keys(6, 0, 0), Weights.oneOf(random, 400, 1500), 50, 1500, 0, 0, 2, 0);
+        return new Workload(
+                new Weights<>(kinds), 2, new Keys(6, 0, 0), Weights.oneOf(random, 400, 1500), 50, 1500, 0, 0, 2, 0);
     }
 
     public static Workload draw(SplittableRandom random) {

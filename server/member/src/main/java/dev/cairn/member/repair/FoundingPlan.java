@@ -59,8 +59,8 @@ public record FoundingPlan(Member self, List<Member> members, List<Member> witne
 
     /** The listed members, and those of these others that are not listed. */
     List<Member> union(List<Member> others) {
-        Stream<Member> unlisted =
-                others.stream().filter(other -> members.stream().noneMatch(listed -> listed.hasAnyOf(other.peerUrls())));
+        Stream<Member> unlisted = others.stream()
+                .filter(other -> members.stream().noneMatch(listed -> listed.hasAnyOf(other.peerUrls())));
         return Stream.concat(members.stream(), unlisted).toList();
     }
 

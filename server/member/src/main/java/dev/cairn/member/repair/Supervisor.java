@@ -425,7 +425,8 @@ public final class Supervisor implements Duty {
             case SURVEY -> {
                 FoundingPlan plan = FoundingPlan.of(config);
                 if (isEmptyAndSeeking()) {
-                    save(new RepairRecord(record.step(), record.reason(), record.identity(), plan.union(record.members())));
+                    save(new RepairRecord(
+                            record.step(), record.reason(), record.identity(), plan.union(record.members())));
                     presence = Presence.empty(plan);
                 }
                 roundNanos = nowNanos;

@@ -112,7 +112,8 @@ final class SurveyRules {
                     .filter(Objects::nonNull)
                     .findFirst()
                     .map(other -> Obstacle.ANSWERED_BY_OTHER.with(label, String.join(",", other.peerUrls())))
-                    .orElse((plan.witnesses().contains(peer) ? Obstacle.WITNESS_IS_SILENT : Obstacle.PEER_IS_SILENT).with(label));
+                    .orElse((plan.witnesses().contains(peer) ? Obstacle.WITNESS_IS_SILENT : Obstacle.PEER_IS_SILENT)
+                            .with(label));
         }
         if (answer.kind() != Kind.EMPTY) {
             return Obstacle.PEER_HAS_DATA.with(label);

@@ -7,9 +7,9 @@ import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.security.SecureRandom;
@@ -24,7 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class InitialRootTest {
     private final PasswordHasher hasher = new PasswordHasher(new SecureRandom(), PasswordHasher.COST_MIN);
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-    private final AuthStore users = new AuthStore(tables, hasher::hash, new SimpleTokenProvider(new SecureRandom(), 300, () -> 0, () -> false).users());
+    private final AuthStore users = new AuthStore(
+            tables, hasher::hash, new SimpleTokenProvider(new SecureRandom(), 300, () -> 0, () -> false).users());
     private final ArrayDeque<Runnable> log = new ArrayDeque<>();
     private long index;
 

@@ -178,7 +178,8 @@ class SupervisorMachineTest {
                 events(),
                 (state, event) -> stepJoining(state, event).next());
 
-        assertThat(table.lines().filter(row -> row.matches(".*(Failed:.*(Seeking|Retired)|(Asking|Removed) Rejected).*")))
+        assertThat(table.lines()
+                        .filter(row -> row.matches(".*(Failed:.*(Seeking|Retired)|(Asking|Removed) Rejected).*")))
                 .containsExactlyInAnyOrder(
                         "Starting Failed: Asking Ended Seeking",
                         "Unpublished Failed: Asking Ended Seeking",
@@ -199,7 +200,8 @@ class SupervisorMachineTest {
         assertThat(stepJoining(interrupted, differ).next()).isEqualTo(new Seeking(false, true, "", 0, LATE));
 
         Seeking alone = new Seeking(false, true, "", LATE - TimeUnit.MINUTES.toNanos(11), null);
-        assertThat(stepJoining(alone, surveyed(Verdict.WAIT, Obstacle.PEER_IS_SILENT)).next())
+        assertThat(stepJoining(alone, surveyed(Verdict.WAIT, Obstacle.PEER_IS_SILENT))
+                        .next())
                 .isInstanceOf(Ended.class);
     }
 

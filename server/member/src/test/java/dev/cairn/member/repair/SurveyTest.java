@@ -127,7 +127,12 @@ class SurveyTest {
         runs(2, plan.clusterId(), plan.members(), "2=b", false);
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
 
-        runs(3, plan.clusterId(), plan.members(), "3=c," + Long.toHexString(plan.self().id()) + "=a", false);
+        runs(
+                3,
+                plan.clusterId(),
+                plan.members(),
+                "3=c," + Long.toHexString(plan.self().id()) + "=a",
+                false);
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
 
         runs(3, plan.clusterId(), plan.members(), "3=c", false);
