@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.snapshot.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -173,6 +175,46 @@ class BucketBackupTest {
         changed[changed.length / 2] ^= 1;
         s3.put(full, Files.write(copy, changed));
         refuses(".db is damaged: authentication fails", full, key);
+    }
+
+    @Test
+    void shouldSeedFromTheOwnBucketAndAboveItsBackups() throws IOException {
+        Path key = Files.writeString(directory.resolve("key"), "ab".repeat(32));
+        try (ServerProcess server = uploading("seeded", "--backup-key-file=" + key)) {
+            server.start();
+            awaitUpload(server, put(server, "key", "value"));
+        }
+        String old = s3.list("seeded/").get(0);
+        assertThat(seed("none", key).err()).contains("has no full backup");
+        assertThat(seed("seeded", key).success()).contains("Restored revision 2 ", "as abandoned");
+        assertThat(s3.list(old + "/archive/")).anyMatch(name -> name.contains("/abandoned-"));
+
+        // The link of a restored cluster that is far ahead of the date.
+        long ahead = RevisionBump.FIRST_MAX / 1000;
+        Link link = new Link(Link.Kind.RESTORED, Link.directoryOf(1, 1), Instant.now(), ahead);
+        s3.put("seeded/" + Link.directoryOf(2, 2) + "/archive/" + link.name(), key);
+        String restored = seed(s3.list(old + "/").get(0), key).success();
+        assertThat(Long.parseLong(find(restored, "at revision (\\d+)"))).isGreaterThan(ahead);
+    }
+
+    /** Seeds a new member that is alone in its list, and has the prefix {@code seeded} for its own backups. */
+    private Command.Result seed(String path, Path key) throws IOException {
+        List<String> command = s3.namespace.command(
+                Programs.ours().resolveSibling("etcdutl").toString(),
+                "member",
+                "seed",
+                SeaweedFs.url(path),
+                "--backup-key-file=" + key);
+        Map<String, String> variables = variables();
+        variables.putAll(Map.of(
+                "ETCD_AUTO_JOIN", "true",
+                "ETCD_DATA_DIR", Files.createTempDirectory(directory, "data").toString(),
+                "ETCD_INITIAL_CLUSTER", "default=http://127.0.0.1:2380",
+                "ETCD_INITIAL_ADVERTISE_PEER_URLS", "http://127.0.0.1:2380",
+                "ETCD_BACKUP_DIR", directory.resolve("backups").toString(),
+                "ETCD_BACKUP_URL", SeaweedFs.url("seeded"),
+                "ETCD_BACKUP_KEY_FILE", key.toString()));
+        return Command.start(command, variables, directory).input("").await(LIMIT);
     }
 
     @Test

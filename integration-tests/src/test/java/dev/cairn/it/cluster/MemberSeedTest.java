@@ -67,12 +67,13 @@ class MemberSeedTest {
             Map<String, String> ofFirst = configure(first, "m0", flags);
             Map<String, String> ofSecond = configure(second, "m1", flags);
             String source = backups.toString();
-            assertThat(seed(ofSecond, source).success()).contains("this member joins m0");
             assertRefused(seed(ofFirst, source, "--wait=0s"), "m1 (" + second.peerUrl() + ") has not answered");
 
             second.startInBackground(Group.LIMIT.multipliedBy(8));
             Path empty = Files.createDirectory(directory.resolve("empty"));
             assertRefused(seed(ofFirst, empty.toString()), "has no full backup");
+            // What a waiting server has written does not count as data.
+            assertThat(seed(ofSecond, source).success()).contains("this member joins m0");
             long dated = RevisionBump.ofDate(Instant.now());
             assertThat(seed(ofFirst, source, "--to-revision=" + saved).success())
                     .contains("Restored revision " + saved, "as abandoned");

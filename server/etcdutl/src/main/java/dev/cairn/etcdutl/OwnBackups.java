@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The place to which a member writes its backups: its bucket if it has one, and otherwise its directory. Immutable.
@@ -36,15 +37,15 @@ record OwnBackups(BackupSettings settings) {
                 && Objects.equals(url.endpoint(), upload.url().endpoint());
     }
 
-    /** A revision above those of all clusters that have written here; 0 if the directory does not exist yet. */
-    long firstRevision() throws IOException {
+    /** Empty if the directory does not exist yet. */
+    Optional<BackupSource> open() throws IOException {
         UploadSettings upload = settings.upload();
         if (upload != null) {
-            return PointSource.firstRevision(BackupSource.of(BackupBucket.open(upload.url(), upload.keyFile())));
+            return Optional.of(BackupSource.of(BackupBucket.open(upload.url(), upload.keyFile())));
         }
         return Files.exists(settings.directory())
-                ? PointSource.firstRevision(BackupSource.of(settings.directory(), null))
-                : 0;
+                ? Optional.of(BackupSource.of(settings.directory(), null))
+                : Optional.empty();
     }
 
     /**

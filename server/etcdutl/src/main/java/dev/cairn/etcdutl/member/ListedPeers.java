@@ -81,7 +81,10 @@ public final class ListedPeers implements AutoCloseable {
         }
     }
 
-    /** Repeats {@link #awaitEmpty}, late enough to see a founding that was under way at the first time. */
+    /**
+     * Repeats {@link #awaitEmpty} after the restore, because a peer's volume may have been mounted late. It asks late
+     * enough to see a founding that was under way at the first time.
+     */
     public boolean confirmEmpty(Duration limit, PrintWriter err) throws IOException, InterruptedException {
         TimeUnit.NANOSECONDS.sleep(emptyNanos + SURVEY_OF_PEER.toNanos() - System.nanoTime());
         return awaitEmpty(limit, err);

@@ -1,0 +1,148 @@
+package dev.cairn.etcdutl;
+
+import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.archive.Branch;
+import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.InitialCluster;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.dns.SystemNames;
+import dev.cairn.etcdutl.print.ProgressLine;
+import dev.cairn.gotext.GoErrors;
+import dev.cairn.member.api.StartException;
+import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.RestoredCluster;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.snapshot.WorkProgress;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The restore of {@code member seed}: chooses the IDs and the first revision of a new cluster of one member, and
+ * settles what becomes of the old cluster's backups. Used once, by the main thread.
+ */
+final class Seeding {
+    /** Gives the content to the member. */
+    @FunctionalInterface
+    interface Destination {
+        /** Returns false if the content is no longer wanted. */
+        boolean fill(RestoredDirectory.Source content, RestoredCluster cluster, WorkProgress progress)
+                throws IOException, StartException, InterruptedException;
+    }
+
+    private final Destination destination;
+    private final RestoredCluster cluster;
+    private final Optional<OwnBackups> own;
+    private final PrintWriter out;
+    private final PrintWriter err;
+
+    Seeding(ServerConfig config, Destination destination, PrintWriter out, PrintWriter err)
+            throws ConfigException, StartException, InterruptedException {
+        this.destination = destination;
+        this.own = config.backups().map(OwnBackups::new);
+        this.out = out;
+        this.err = err;
+        List<EtcdUrl> urls = config.initialAdvertisePeerUrls();
+        // A random token gives the cluster and the member IDs that no earlier one has had.
+        this.cluster = RestoredCluster.of(
+                config.name(),
+                InitialCluster.text(Map.of(config.name(), urls)),
+                "seeded-" + UUID.randomUUID(),
+                String.join(",", EtcdUrl.texts(urls)),
+                new SystemNames());
+    }
+
+    /** Returns whether the destination has taken the content. */
+    boolean restore(BackupPlace place, PointOptions point)
+            throws IOException, ConfigException, CommandException, StartException, InterruptedException {
+        return place.isPointInTime(point) ? restorePoint(place, point) : restoreSnapshot(place);
+    }
+
+    private boolean restoreSnapshot(BackupPlace place)
+            throws IOException, ConfigException, StartException, InterruptedException {
+        RaisedSnapshot snapshot;
+        try (ProgressLine progress = new ProgressLine(err)) {
+            snapshot = new RaisedSnapshot(place.snapshot(/* skipHashCheck= */ false, progress), aboveOwnBackups());
+            if (!destination.fill(snapshot, cluster, progress)) {
+                return false;
+            }
+        }
+        report(place.text(), snapshot.startRevision());
+        return true;
+    }
+
+    private boolean restorePoint(BackupPlace place, PointOptions point)
+            throws IOException, ConfigException, CommandException, StartException, InterruptedException {
+        boolean continues = own.isPresent() && own.get().isAt(place);
+        BackupSource backups = place.backups();
+        long first = Math.max(above(backups), continues ? 0 : aboveOwnBackups());
+        PointSource state;
+        try (ProgressLine progress = new ProgressLine(err)) {
+            state = new PointSource(
+                    backups,
+                    point.target(),
+                    point.branch(),
+                    /* skipHashCheck= */ false,
+                    revision -> first,
+                    (origin, at) -> continues && BackupDirectory.isFounding(origin)
+                            ? new Link(Link.Kind.RESTORED, origin, Instant.now(), at)
+                            : null,
+                    progress);
+            if (!destination.fill(state, cluster, progress)) {
+                return false;
+            }
+        }
+        state.printWarnings(err);
+        PointInTime plan = state.plan();
+        report("revision " + plan.revision() + " of " + plan.time() + " from " + place.text(), first);
+        if (continues) {
+            abandon(own.orElseThrow(), state.found().branch());
+        }
+        return true;
+    }
+
+    /** An earlier restore may have gone beyond both the source and the date. Only its backups show that. */
+    private long aboveOwnBackups() throws IOException {
+        Optional<BackupSource> backups = own.isPresent() ? own.get().open() : Optional.empty();
+        return backups.isPresent() ? above(backups.get()) : 0;
+    }
+
+    private static long above(BackupSource backups) throws IOException {
+        try {
+            return PointSource.firstRevision(backups);
+        } catch (IOException e) {
+            // The message of a failed listing recommends --first-revision, which this command does not have.
+            throw e.getCause() instanceof IOException cause
+                    ? new IOException("cannot list the backups: " + GoErrors.text(cause), e)
+                    : e;
+        }
+    }
+
+    /**
+     * The new cluster has taken the place of the restored branch's, and of no other. The restore is complete, so a
+     * failure here only leaves the choice to the operator.
+     */
+    private void abandon(OwnBackups backups, Branch restored) {
+        String id = BackupDirectory.hex(restored.id());
+        try {
+            backups.abandon(restored);
+            out.println(
+                    "Marked branch " + id + " as abandoned. You can still restore from it with --branch=" + id + ".");
+        } catch (IOException e) {
+            err.println("Warning: cannot mark branch " + id + " as abandoned (" + Main.reason(e)
+                    + "); run 'etcdutl backup choose' when the cluster serves.");
+        }
+    }
+
+    private void report(String what, long firstRevision) {
+        out.println("Restored " + what + " as cluster "
+                + Long.toHexString(cluster.identity().clusterId()) + ", at revision " + firstRevision + ".");
+    }
+}
