@@ -95,7 +95,26 @@ public final class Reconfiguration {
         if (refuseZero(id, completion)) {
             return;
         }
-        raft.change(ConfChangeType.REMOVE_NODE, id, ByteString.EMPTY, completion);
+        boolean isVoter = cluster.view().voters().stream().anyMatch(voter -> voter.id() == id);
+        raft.change(
+                ConfChangeType.REMOVE_NODE,
+                id,
+                ByteString.EMPTY,
+                isVoter ? completion.after(members -> makeDurable(members, completion)) : completion);
+    }
+
+    /**
+     * A commit index is written only with the next entry. If the last voter crashed before that, it would start with
+     * the removed one in its configuration, and wait for that vote for ever. So it logs an update that changes nothing.
+     */
+    private void makeDurable(Cluster.View members, Completion<Cluster.View> completion) {
+        List<Member> voters = members.voters();
+        if (voters.size() == 1 && voters.get(0).id() == cluster.localId()) {
+            Member self = new Member(cluster.localId(), voters.get(0).peerUrls(), false, "", List.of());
+            raft.change(ConfChangeType.UPDATE_NODE, self.id(), MemberFormat.encode(self), completion);
+        } else {
+            completion.complete(members);
+        }
     }
 
     /** Changes the peer URLs of a member. Invalid URLs are refused before they are written to the log. */
