@@ -19,6 +19,10 @@ final class Clusters {
     private final Map<Long, ClusterInvariants> invariants = new TreeMap<>();
     private final Map<Long, StateModel> models = new TreeMap<>();
     private final Set<Long> unrelated = new TreeSet<>();
+
+    /** By member ID: the removals that this member has ever applied. */
+    private final Map<Long, Set<Long>> removalsApplied = new TreeMap<>();
+
     private @Nullable Long serving;
 
     Clusters(LongSupplier now, KeyJournal journal) {
@@ -70,10 +74,18 @@ final class Clusters {
         serving = clusterId;
     }
 
+    /** Whether another member has applied the removal of this voter, and the given member never has. */
+    boolean isRemovedUnknownTo(long voter, long member) {
+        return serving().isRemoved(voter) && !removalsApplied.getOrDefault(member, Set.of()).contains(voter);
+    }
+
     /** Called when a member has applied an entry. */
     void applied(SimProcess process) {
         long clusterId = process.cluster.identity().clusterId();
         invariants(clusterId).sees(process.cluster.view());
+        removalsApplied
+                .computeIfAbsent(process.member().id(), id -> new TreeSet<>())
+                .addAll(process.cluster.view().removed());
         if (unrelated.contains(clusterId) && process.cluster.view().members().size() > 1) {
             throw new AssertionError("the unrelated cluster has added a member: "
                     + process.cluster.view().members());

@@ -229,12 +229,22 @@ final class JoinFaults implements MembershipFaults {
                         .equals(listed);
     }
 
+    /**
+     * A voter is gone if its volume is lost. It is also gone if it has learnt of its removal while the other of two
+     * voters has crashed before it could apply that. A removal that a member has applied and then forgotten is no excuse.
+     */
     @Override
     public boolean isBeyondQuorum() {
-        List<Member> voters = newestVoters();
-        long kept =
-                voters.stream().filter(voter -> !lostIds.contains(voter.id())).count();
-        return !voters.isEmpty() && kept <= voters.size() / 2 && simulation.anyLeader() == null;
+        SimProcess newest = operator.newestProcess();
+        if (newest == null || simulation.anyLeader() != null) {
+            return false;
+        }
+        List<Member> voters = newest.cluster.view().voters();
+        long kept = voters.stream()
+                .filter(voter -> !lostIds.contains(voter.id()))
+                .filter(voter -> !world.clusters().isRemovedUnknownTo(voter.id(), newest.member().id()))
+                .count();
+        return !voters.isEmpty() && kept <= voters.size() / 2;
     }
 
     /** Makes the checks that are left for the end of a run. This stops the machines. */

@@ -23,7 +23,7 @@ class JoinsTest {
     /** A quarter of the time of {@link SimulationTest}. */
     private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120) / 4;
 
-    private static final int FIXED = 5;
+    private static final int FIXED = 4;
 
     /** Fewer runs say too little about the share that needs a person. */
     private static final int FRESH_RUNS_LEAST = 60;
@@ -63,7 +63,7 @@ class JoinsTest {
         long quorumLost =
                 outcomes.stream().filter(Simulation.Outcome::quorumLost).count();
         System.out.println("simulated " + outcomes.size() + " clusters: " + quorumLost
-                + " lost the volumes of a quorum, and these needed a person: " + remedies);
+                + " lost their quorum, and these needed a person: " + remedies);
         assertThat(outcomes).anyMatch(outcome -> outcome.joins().losses() > 0);
         assertThat(outcomes)
                 .filteredOn(outcome ->

@@ -70,7 +70,7 @@ final class Operator {
                 apply(Remedy.RESTART_WITH_NEW_LIST, () -> machine.crashFor(0));
             }
         }
-        if (set.isChanging()) {
+        if (set.isChanging() && (!set.isTrimming() || simulation.anyLeader() != null)) {
             return;
         }
         if (hasUntrimmedMember() && simulation.anyLeader() != null) {

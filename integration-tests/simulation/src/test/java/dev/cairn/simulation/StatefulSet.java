@@ -5,6 +5,7 @@ import dev.cairn.simulation.plan.Joins;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one, three or five machines with {@code --auto-join}, as the chart does. A change of the size has four steps:
@@ -34,6 +35,10 @@ final class StatefulSet {
     private int target;
 
     private boolean changing;
+
+    /** The trim that the change under way waits for; null if it waits for none. */
+    private @Nullable SimTrim trimming;
+
     private int changes;
 
     StatefulSet(Simulation simulation, World world, Joins plan) {
@@ -89,7 +94,12 @@ final class StatefulSet {
         scheduler.after(relist(), "installed", () -> changing = false);
     }
 
-    /** Call it only while no other change is under way. */
+    /** Whether a change is under way that has not touched the list yet, so that another one may take its place. */
+    boolean isTrimming() {
+        return trimming != null;
+    }
+
+    /** Call it only while no other change is under way, or while that one {@link #isTrimming}. */
     void resize(int newSize, Runnable whenListed) {
         scheduler.note("resize from " + size + " to " + newSize);
         target = newSize;
@@ -103,15 +113,20 @@ final class StatefulSet {
                 trimAgain(changes);
             });
         };
-        if (newSize < size) {
-            trim(new SimTrim(simulation, world, urls(newSize)), apply);
+        trimming = newSize < size ? new SimTrim(simulation, world, urls(newSize)) : null;
+        if (trimming != null) {
+            trim(trimming, apply);
         } else {
             apply.run();
         }
     }
 
     private void trim(SimTrim trim, Runnable then) {
+        if (trim != trimming) {
+            return;
+        }
         if (trim.step()) {
+            trimming = null;
             then.run();
         } else {
             scheduler.after(TRIM_STEP_NANOS, "trim", () -> trim(trim, then));
