@@ -76,7 +76,8 @@ final class Clusters {
 
     /** Whether another member has applied the removal of this voter, and the given member never has. */
     boolean isRemovedUnknownTo(long voter, long member) {
-        return serving().isRemoved(voter) && !removalsApplied.getOrDefault(member, Set.of()).contains(voter);
+        return serving().isRemoved(voter)
+                && !removalsApplied.getOrDefault(member, Set.of()).contains(voter);
     }
 
     /** Called when a member has applied an entry. */

@@ -242,7 +242,8 @@ final class JoinFaults implements MembershipFaults {
         List<Member> voters = newest.cluster.view().voters();
         long kept = voters.stream()
                 .filter(voter -> !lostIds.contains(voter.id()))
-                .filter(voter -> !world.clusters().isRemovedUnknownTo(voter.id(), newest.member().id()))
+                .filter(voter -> !world.clusters()
+                        .isRemovedUnknownTo(voter.id(), newest.member().id()))
                 .count();
         return !voters.isEmpty() && kept <= voters.size() / 2;
     }
