@@ -20,8 +20,8 @@ final class Clusters {
     private final Map<Long, StateModel> models = new TreeMap<>();
     private final Set<Long> unrelated = new TreeSet<>();
 
-    /** By member ID: the removals that this member has ever applied. */
-    private final Map<Long, Set<Long>> removalsApplied = new TreeMap<>();
+    /** The members whose removal was acknowledged to an operator. */
+    private final Set<Long> acknowledged = new TreeSet<>();
 
     private @Nullable Long serving;
 
@@ -74,19 +74,19 @@ final class Clusters {
         serving = clusterId;
     }
 
-    /** Whether another member has applied the removal of this voter, and the given member never has. */
-    boolean isRemovedUnknownTo(long voter, long member) {
-        return serving().isRemoved(voter)
-                && !removalsApplied.getOrDefault(member, Set.of()).contains(voter);
+    void acknowledgesRemoval(long member) {
+        acknowledged.add(member);
+    }
+
+    /** Whether a member has applied the removal of this one, but none has acknowledged it. */
+    boolean isHalfRemoved(long member) {
+        return serving().isRemoved(member) && !acknowledged.contains(member);
     }
 
     /** Called when a member has applied an entry. */
     void applied(SimProcess process) {
         long clusterId = process.cluster.identity().clusterId();
         invariants(clusterId).sees(process.cluster.view());
-        removalsApplied
-                .computeIfAbsent(process.member().id(), id -> new TreeSet<>())
-                .addAll(process.cluster.view().removed());
         if (unrelated.contains(clusterId) && process.cluster.view().members().size() > 1) {
             throw new AssertionError("the unrelated cluster has added a member: "
                     + process.cluster.view().members());

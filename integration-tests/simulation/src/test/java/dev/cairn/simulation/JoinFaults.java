@@ -230,22 +230,17 @@ final class JoinFaults implements MembershipFaults {
     }
 
     /**
-     * A voter is gone if its volume is lost. It is also gone if it has learnt of its removal while the other of two
-     * voters has crashed before it could apply that. A removal that a member has applied and then forgotten is no excuse.
+     * A voter is gone if its volume is lost. It is also gone if it has learnt of its removal, and the only other voter
+     * has crashed before it could acknowledge that. An acknowledged removal that is forgotten is no excuse.
      */
     @Override
     public boolean isBeyondQuorum() {
-        SimProcess newest = operator.newestProcess();
-        if (newest == null || simulation.anyLeader() != null) {
-            return false;
-        }
-        List<Member> voters = newest.cluster.view().voters();
+        List<Member> voters = newestVoters();
         long kept = voters.stream()
-                .filter(voter -> !lostIds.contains(voter.id()))
-                .filter(voter -> !world.clusters()
-                        .isRemovedUnknownTo(voter.id(), newest.member().id()))
+                .map(Member::id)
+                .filter(voter -> !lostIds.contains(voter) && !world.clusters().isHalfRemoved(voter))
                 .count();
-        return !voters.isEmpty() && kept <= voters.size() / 2;
+        return !voters.isEmpty() && kept <= voters.size() / 2 && simulation.anyLeader() == null;
     }
 
     /** Makes the checks that are left for the end of a run. This stops the machines. */

@@ -23,7 +23,7 @@ final class Operator {
         TRIM,
         /** A member has founded a cluster that never had a quorum, and the others have founded another one. */
         DELETE_VOLUME,
-        /** The others need a machine that is no longer listed, because it has joined after the trim or may have founded. */
+        /** The others need a machine that is no longer listed: it has joined after the trim, or may have founded. */
         GROW_AGAIN
     }
 

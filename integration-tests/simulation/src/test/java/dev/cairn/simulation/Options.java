@@ -180,7 +180,7 @@ record Options(
                 ExtraLoad.NONE);
     }
 
-    /** A cluster whose members have {@code --auto-join}. Its runs are long, so its clients do little but write and read. */
+    /** A cluster whose members have {@code --auto-join}. Its runs are long, so its clients only write and read. */
     static Options forJoins(SplittableRandom random, Joins joins) {
         return new Options(
                 joins.size(),

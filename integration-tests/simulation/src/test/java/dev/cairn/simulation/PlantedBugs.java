@@ -362,7 +362,7 @@ enum PlantedBugs {
     }),
 
     /** An empty member takes any empty machine at a listed URL for the listed peer. */
-    FOUNDS_WITH_WHOEVER_ANSWERS("two clusters", () -> ignoringWhoAnswers(Presence.Kind.EMPTY)),
+    FOUNDS_WITH_WHOEVER_ANSWERS("never empty with that list", () -> ignoringWhoAnswers(Presence.Kind.EMPTY)),
 
     /** An empty member takes any cluster at a listed URL for its own. */
     JOINS_WHOEVER_ANSWERS("unrelated cluster", () -> ignoringWhoAnswers(Presence.Kind.RUNS)),

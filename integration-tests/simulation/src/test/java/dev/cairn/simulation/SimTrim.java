@@ -1,19 +1,29 @@
 package dev.cairn.simulation;
 
-import com.google.protobuf.ByteString;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
-import dev.cairn.raft.message.ConfChangeType;
+import dev.cairn.member.membership.PeerActivity;
+import dev.cairn.member.membership.Reconfiguration;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Stands for {@code etcdutl member trim --if-running}: removes the members that are not to stay, one at a time. Learners
- * go first, and then the voters that are down. A voter goes only while all that stay serve, and are a quorum.
+ * Stands for {@code etcdutl member trim --if-running}: removes the members that are not to stay, one at a time.
+ * Learners go first, and then the voters that are down. A voter goes only while all that stay serve, and are a quorum.
  */
 final class SimTrim {
     private final Simulation simulation;
     private final World world;
     private final List<String> keptUrls;
+
+    /** The process whose response to a removal is awaited; null if there is none. */
+    private @Nullable SimProcess asked;
 
     SimTrim(Simulation simulation, World world, List<String> keptUrls) {
         this.simulation = simulation;
@@ -21,8 +31,11 @@ final class SimTrim {
         this.keptUrls = keptUrls;
     }
 
-    /** Takes one step, whose effect is not awaited. Returns true if nothing is left to do. */
+    /** Takes one step, unless the last one still awaits its response. Returns true if nothing is left to do. */
     boolean step() {
+        if (asked != null && asked.isAlive()) {
+            return false;
+        }
         SimProcess leader = simulation.anyLeader();
         if (leader == null || !leader.member().serves() || !hasQuorum(leader, voters(leader))) {
             return !world.clusters().hasServed();
@@ -83,6 +96,15 @@ final class SimTrim {
 
     private void remove(SimProcess leader, Member member) {
         world.scheduler().note("trim removes " + member.peerUrls());
-        leader.control.change(ConfChangeType.REMOVE_NODE, member.id(), ByteString.EMPTY, Conversions.unheard());
+        asked = leader;
+        Consumer<Cluster.View> removed = members -> {
+            asked = null;
+            world.clusters().acknowledgesRemoval(member.id());
+        };
+        // The strict check reads the real clock, so it is off. The rules above are stricter.
+        PeerActivity peers = new SimPeers(world, leader.member(), leader, leader.inbox);
+        Clock clock = Clock.fixed(Instant.EPOCH, ZoneOffset.UTC);
+        new Reconfiguration(leader.cluster, leader.control, false, peers, clock, error -> {})
+                .remove(member.id(), Completion.of(removed, error -> asked = null));
     }
 }

@@ -110,7 +110,7 @@ final class StatefulSet {
             whenListed.run();
             scheduler.after(nanos, "resized", () -> {
                 changing = false;
-                trimAgain(changes);
+                trimAgain(new SimTrim(simulation, world, urls(size)), changes);
             });
         };
         trimming = newSize < size ? new SimTrim(simulation, world, urls(newSize)) : null;
@@ -134,9 +134,9 @@ final class StatefulSet {
     }
 
     /** The next change ends this step, as the next upgrade of a release ends the hook of the last. */
-    private void trimAgain(int change) {
-        if (change == changes && !changing && !new SimTrim(simulation, world, urls(size)).step()) {
-            scheduler.after(TRIM_STEP_NANOS, "trim", () -> trimAgain(change));
+    private void trimAgain(SimTrim trim, int change) {
+        if (change == changes && !changing && !trim.step()) {
+            scheduler.after(TRIM_STEP_NANOS, "trim", () -> trimAgain(trim, change));
         }
     }
 
