@@ -1,4 +1,5 @@
 # README.md explains the procedures. Where Bitnami's chart has a value for the same purpose, the name is the same.
+# As there, labels, annotations, names of secrets, extra rules and the parts of the pod may contain templates.
 
 # 1, 3 or 5. Changing it grows or shrinks the cluster, and restarts no member.
 replicaCount: 3
@@ -213,7 +214,7 @@ readinessProbe:
   enabled: true
   periodSeconds: 2
   timeoutSeconds: 5
-  failureThreshold: 5
+  failureThreshold: 3
 
 # These meet the pod security standard "restricted". User 1001 owns the volumes of Bitnami's chart too.
 podSecurityContext:

@@ -34,7 +34,7 @@
   accept: [none]
   advice: set resources
 - values: [customLivenessProbe, customReadinessProbe, customStartupProbe, lifecycleHooks]
-  advice: other probes or hooks could interrupt a repair; set the times in livenessProbe, readinessProbe and startupProbe
+  advice: others could interrupt a repair; set the times in livenessProbe, readinessProbe and startupProbe
 - values: [diagnosticMode.command, diagnosticMode.args]
   accept: [[sleep], [infinity]]
   advice: the pods only sleep

@@ -15,7 +15,7 @@ metadata:
 spec:
   {{- include "etcd.podSettings" . | nindent 2 }}
   restartPolicy: Never
-  activeDeadlineSeconds: 240
+  activeDeadlineSeconds: 600
   containers:
     - name: test
       {{- include "etcd.containerSettings" . | nindent 6 }}
@@ -25,11 +25,13 @@ spec:
           {{- if $secrets.root }}
           export ETCDCTL_USER=root ETCDCTL_PASSWORD="$(cat /etc/etcd/root/password)"
           {{- end }}
-          health() { etcdctl endpoint health --dial-timeout=30s --command-timeout=30s "$@"; }
+          {{- /* An election fails a read, so each has a second attempt. */}}
+          read_from() { etcdctl endpoint health --dial-timeout=30s --command-timeout=30s --endpoints="$1"; }
+          health() { read_from "$1" || read_from "$1"; }
           {{- if .Values.service.enabled }}
-          health --endpoints={{ include "etcd.serviceUrl" . }}
+          health {{ include "etcd.serviceUrl" . }}
           {{- end }}
-          health --endpoints={{ $endpoints }}
+          health {{ $endpoints }}
           etcdutl doctor --endpoints={{ $endpoints }} || [ $? = 2 ]
       {{- with include "etcd.clientTls" . }}
       env: {{- include "etcd.env" . | trim | nindent 8 }}
