@@ -1,0 +1,71 @@
+# shellcheck shell=bash
+# Goal: the commands of deploy/helm/README.md work, with Helm's releases and with "helm template", in a namespace that
+# admits only restricted pods. life.bash covers TLS, backups and restores, and bitnami.bash the move.
+
+# shellcheck source=integration-tests/node/tests/support/chart.bash
+. /test/support/chart.bash
+
+roll() {
+    change --set resources.limits.memory=512Mi,minReadySeconds=10
+    await_rollout
+}
+
+test_release() {
+    enter release restricted
+    follow Install.1 Install.2
+    login=''
+    fails_with 'user name is empty' service_ctl get greeting
+    log_in_as_root "$NAME-root"
+    while_writing roll
+    check_no_restarts
+
+    say 'the hook stops an upgrade whose members are not those of the cluster, and Helm prints its reason'
+    fails_with 'peer URL of none of the members' \
+        helm upgrade "$RELEASE" "$CHART" --reset-then-reuse-values --set containerPorts.peer=12380
+
+    say 'a rollback removes the members that an upgrade has added'
+    follow 'Grow and shrink.1'
+    within 120 has_voters 5
+    helm rollback "$RELEASE" --wait
+    has_voters 3
+
+    say 'two of three volumes are lost'
+    kubectl delete --wait=false persistentvolumeclaims "data-$NAME-"{0,2}
+    kubectl delete pods "$NAME-"{0,2}
+    SURVIVOR=$NAME-1 OTHERS="$NAME-0 $NAME-2" follow 'Lost volume or quorum.'{1,2}
+    within 120 has_voters 3
+    has_value greeting hello
+
+    follow Uninstall.1 Uninstall.2
+    [ -z "$(kubectl get statefulsets,services,persistentvolumeclaims --output name)" ]
+}
+
+# apply COUNT
+apply() {
+    cat >values.yaml <<END
+replicaCount: $1
+auth:
+  rbac: {rootPassword: secret}
+  peer: {secureTransport: true, useAutoTLS: true}
+resources: {limits: {memory: 512Mi}}
+minReadySeconds: 0
+$CROWDED
+END
+    follow 'With helm template.1'
+    within 120 has_voters "$1"
+}
+
+test_template() {
+    local pod
+    enter template restricted
+    login=root:secret
+    apply 3
+    service_ctl put greeting hello
+    pod=$(kubectl get pod "$NAME-0" --output 'jsonpath={.metadata.uid}')
+    apply 1
+    has_value greeting hello
+    [ "$(kubectl get pod "$NAME-0" --output 'jsonpath={.metadata.uid}')" = "$pod" ]
+    kubectl delete namespace template
+}
+
+for part in ${TEST_PARTS:-release template}; do "test_$part"; done
