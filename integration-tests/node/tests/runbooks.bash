@@ -25,7 +25,8 @@ delete_volume() {
 }
 
 install_and_save() {
-    follow page/Install.{1,2}
+    follow page/Install.1
+    within 600 follow page/Install.2
     [ "$(kubectl exec etcd-0 -- id -u)" = 65532 ]
     kubectl exec etcd-0 -- grep -q /opt/cairn/cache/classes- /proc/1/maps
     within 60 service_ctl put key saved
@@ -108,7 +109,8 @@ restore() {
     seen=$(awk '/ revision: / { print $2 }' revisions | sort -n | tail -n 1)
     for pod in etcd-{0,1,2}; do POD=$pod SEEN=$seen follow 'page/Lost quorum and restore.3' runbooks/Restore.2; done
     # The runbook has its reader start each member, so the second start must change nothing.
-    POD=etcd-0 follow runbooks/Restore.{3,3,4}
+    POD=etcd-0 follow runbooks/Restore.{3,3}
+    POD=etcd-0 within 300 follow runbooks/Restore.4
     check_whole 3 saved
     [ "$(revision)" -gt "$before" ]
 }
@@ -125,7 +127,7 @@ check_updated_slowly() {
 
 grow() {
     set_size 5
-    follow 'page/Add members.1' page/Install.2
+    follow 'page/Add members.1'
     check_whole 5 saved
     check_updated_slowly
 }

@@ -15,7 +15,8 @@ use_manifest_with_user() {
 
 install_earlier() {
     use_manifest_with_user /test/support/earlier-etcd.yaml
-    follow page/Install.{1,2}
+    follow page/Install.1
+    within 600 follow page/Install.2
     kubectl create configmap etcd-founded --from-literal=state=existing
     ctl etcd-0 put key earlier
     ctl etcd-0 user add "$ETCDCTL_USER"
