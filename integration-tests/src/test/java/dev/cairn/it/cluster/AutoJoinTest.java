@@ -84,6 +84,7 @@ class AutoJoinTest {
             passwordFlag("own", "another");
             second.terminate(LIMIT);
             second.start();
+            assertThat(second.logTail()).contains("root has another password");
             assertThat(group.ctlUntilDone(1, ROOT, "get", "key")).contains("value");
             assertThat(group.ctl(1, "--user=root:another", "get", "key").err()).contains("authentication failed");
         }

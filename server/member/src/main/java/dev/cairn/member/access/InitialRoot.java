@@ -1,5 +1,6 @@
 package dev.cairn.member.access;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.password.PasswordHasher;
@@ -122,8 +123,21 @@ public final class InitialRoot {
         if (!now.isEnabled()) {
             LOG.warn("authentication stays disabled despite --initial-root-password-file, because root was set up"
                     + " before; run \"etcdctl auth enable\"");
+        } else if (!isPasswordOfRoot(now)) {
+            LOG.warn("root has another password than --initial-root-password-file, and keeps it; members cannot join"
+                    + " with this file");
         } else if (began) {
             LOG.info("enabled authentication for --initial-root-password-file");
+        }
+    }
+
+    private boolean isPasswordOfRoot(AuthSnapshot now) {
+        try {
+            ByteString hash = now.passwordOf(ROOT);
+            return hash != null && PasswordHasher.matches(hash, password);
+        } catch (AuthException e) {
+            // Root has no password.
+            return false;
         }
     }
 }

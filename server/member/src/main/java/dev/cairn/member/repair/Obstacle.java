@@ -37,7 +37,8 @@ public enum Obstacle {
     SEVERAL_CLUSTERS("the peers run different clusters"),
     CLUSTER_WITHOUT_LEADER("the peers run cluster %s, which has no leader"),
     NO_PEER_ADMITS("the peers cannot add a member at its own request; upgrade them, or run etcdutl member add"),
-    RETIRED("this member has been removed from its cluster; if it is restarted, it joins as a new member"),
+    RETIRED("this member has been removed from its cluster; if it is restarted with an --initial-cluster that names a"
+            + " running member, it joins as a new one"),
 
     // Obstacles that the responding peer finds.
     NOT_ENTITLED("authentication is enabled, so a new member needs a peer certificate, or root's present password in"
