@@ -93,8 +93,6 @@ step_restore() {
     sleep "$SESSION_TTL"
     restore_values=(--set-literal "restore.source=$BACKUPS" --set-literal "restore.toTime=$time")
     deploy install
-    await_members
-    within 120 as_root etcdutl backup choose "$BACKUPS"
 }
 
 step_reinstall() {

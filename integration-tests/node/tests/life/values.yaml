@@ -16,6 +16,9 @@ backup:
   uploadInterval: 5s
 autoCompactionRetention: 10m
 
+# No step is a rolling update, so this delay would only prolong each wait of Helm.
+minReadySeconds: 0
+
 # Five members and a hook must fit a node with two cores.
 resources:
   requests:
