@@ -49,12 +49,16 @@ await_clients() {
     done
 }
 
+list_stored_writes() {
+    as_root etcdctl get --prefix /life/log/ --write-out json |
+        jq --raw-output '.kvs | sort_by(.mod_revision)[] | "\(.value | @base64d)@\(.mod_revision)"' >"$histories/stored"
+}
+
 stop_clients() {
     local client last
     touch "$histories/stop"
     for client in go java; do within 60 grep --quiet ^stopped "$histories/$client"; done
-    as_root etcdctl get --prefix /life/log/ --write-out json |
-        jq --raw-output '.kvs | sort_by(.mod_revision)[] | "\(.value | @base64d)@\(.mod_revision)"' >"$histories/stored"
+    within 120 list_stored_writes
     record stored "$(paste -sd ' ' "$histories/stored")"
     last=$(tail -n 1 "$histories/stored")
     for client in go java; do
