@@ -36,6 +36,7 @@ auth:
       existingSecret: ""
       filename: jwt-token.pem
     signMethod: RS256
+    # The lifetime of JWTs. For simple tokens, set ETCD_AUTH_TOKEN_TTL in extraEnvVars.
     ttl: 10m
   client:
     # TLS on the client port. The certificate comes from existingSecret, or else from certManager.
@@ -127,7 +128,7 @@ resources:
 # Kubernetes does not allow a change of these values after the installation.
 persistence:
   enabled: true
-  # "-" selects volumes without a class.
+  # "-" selects volumes without a class. A parent chart's global.storageClass takes precedence.
   storageClass: ""
   size: 8Gi
   accessModes: [ReadWriteOnce]

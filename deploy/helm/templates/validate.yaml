@@ -9,10 +9,13 @@ replicaCount must be 1, 3 or 5: an even number survives no more failures than th
 {{- end }}
 {{- $name := include "etcd.fullname" . }}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,50}[a-z0-9])?$" $name) }}
-the name {{ $name }} must be a DNS label of at most 52 characters that begins with a letter; set fullnameOverride
+the name {{ $name }} must be a DNS label, in lower case, of at most 52 characters that begins with a letter; set fullnameOverride
 {{- end }}
 {{- if regexMatch "(^|/)(bitnami[a-z]*|milvusdb|coreos|etcd-development)/etcd$" .Values.image.repository }}
 image.repository is {{ .Values.image.repository }}, but only Cairn's image can join members; set image.registry, image.repository and image.tag
+{{- end }}
+{{- if and .Values.image.registry (regexMatch "^[^/]*[.:][^/]*/" .Values.image.repository) }}
+image.repository begins with a registry; move that to image.registry
 {{- end }}
 {{- $ports := values .Values.containerPorts }}
 {{- if ne (len $ports) (toStrings $ports | uniq | len) }}
@@ -31,6 +34,35 @@ service.port and service.ports.client differ; set one of them
 {{- $retention := include "etcd.text" .Values.autoCompactionRetention }}
 {{- if and (eq (toString .Values.autoCompactionMode) "revision") (not (regexMatch "^[0-9]*$" $retention)) }}
 autoCompactionRetention must be a number of revisions if autoCompactionMode is "revision", but is {{ $retention }}
+{{- end }}
+{{- end }}
+
+{{- define "etcd.faults.objects" }}
+{{- with .Values.service }}
+{{- if and .nodePorts.client (eq .type "ClusterIP") }}
+service.nodePorts.client would have no effect with service.type=ClusterIP
+{{- end }}
+{{- if and (or .loadBalancerSourceRanges .loadBalancerClass) (ne .type "LoadBalancer") }}
+service.loadBalancerSourceRanges and service.loadBalancerClass require service.type=LoadBalancer
+{{- end }}
+{{- if and (eq (toString .clusterIP) "None") (ne .type "ClusterIP") }}
+service.clusterIP=None requires service.type=ClusterIP
+{{- end }}
+{{- end }}
+{{- with .Values.persistentVolumeClaimRetentionPolicy }}
+{{- if and (not .enabled) (eq .whenDeleted "Delete") }}
+persistentVolumeClaimRetentionPolicy.whenDeleted would have no effect without persistentVolumeClaimRetentionPolicy.enabled=true
+{{- end }}
+{{- end }}
+{{- range $probe := list "startupProbe" "livenessProbe" }}
+{{- if gt (dig "successThreshold" 1 (get $.Values $probe) | int) 1 }}
+{{ $probe }}.successThreshold must be 1, as Kubernetes requires
+{{- end }}
+{{- end }}
+{{- range .Values.extraVolumes }}
+{{- if eq (toString .name) "data" }}
+extraVolumes has a volume named data, which is the name of the member's own
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -63,6 +95,10 @@ auth.rbac.rootPassword would have no effect beside auth.rbac.existingSecret; set
 a password for root would have no effect, and anyone could connect; set auth.rbac.create=true
 {{- else if and (not .create) (eq (toString .allowNoneAuthentication) "false") }}
 auth.rbac.allowNoneAuthentication=false requires auth.rbac.create=true
+{{- else if gt (.rootPassword | default "" | toString | len) 72 }}
+auth.rbac.rootPassword has more than 72 bytes, which is the limit of bcrypt
+{{- else if and .rootPassword (ne .existingSecretPasswordKey "etcd-root-password") }}
+auth.rbac.existingSecretPasswordKey would have no effect without auth.rbac.existingSecret
 {{- end }}
 {{- end }}
 {{- with .Values.auth.token }}
@@ -113,6 +149,8 @@ certManager.issuerRef would have no effect: no port has secureTransport without 
 {{- with .Values.backup }}
 {{- if and .enabled (not .url) }}
 backup.enabled requires backup.url: backups on the members' volumes would be lost with them
+{{- else if and .url (not .enabled) }}
+backup.url would have no effect, and no backups would be taken; set backup.enabled=true
 {{- end }}
 {{- end }}
 {{- with .Values.restore }}
@@ -120,6 +158,8 @@ backup.enabled requires backup.url: backups on the members' volumes would be los
 restore.toTime, restore.toRevision and restore.branch require restore.source
 {{- else if and .toTime .toRevision }}
 restore.toTime and restore.toRevision exclude each other
+{{- else if and (regexMatch "[.]db([.]enc)?([?].*)?$" (toString .source)) (or .toTime .toRevision .branch) }}
+restore.source is a snapshot, which has one state; remove restore.toTime, restore.toRevision and restore.branch
 {{- end }}
 {{- if and .source (hasPrefix "/" .source) (not $.Values.extraVolumeMounts) }}
 restore.source is a path, which requires a volume in extraVolumes and extraVolumeMounts
@@ -155,7 +195,7 @@ extraEnvVars has {{ .name }}, which only Bitnami's scripts read
 {{- end }}
 
 {{- $faults := list }}
-{{- range list "cluster" "memory" "users" "tls" "backups" "variables" "bitnami" }}
+{{- range list "cluster" "objects" "memory" "users" "tls" "backups" "variables" "bitnami" }}
 {{- $faults = concat $faults (include (print "etcd.faults." .) $ | splitList "\n" | compact) }}
 {{- end }}
 {{- if $faults }}

@@ -150,8 +150,9 @@ class DeployFilesTest {
         Map<String, String> variables = new HashMap<>();
         Matcher lines = Pattern.compile("(?m)^ +(ETCD_[A-Z_]+): (.*)$").matcher(compose);
         while (lines.find()) {
-            // Settings of later members replace those of earlier ones.
-            variables.put(lines.group(1), lines.group(2).replace("\"", ""));
+            // Settings of later members replace those of earlier ones. Compose's variables have their defaults.
+            String value = lines.group(2).replace("\"", "").replaceAll("\\$\\{\\w+:-(.*)}", "$1");
+            variables.put(lines.group(1), value);
         }
         ServerConfig member = understood(List.of(), variables);
         assertThat(member.initialClusterMembers().get(member.name())).isEqualTo(member.initialAdvertisePeerUrls());
