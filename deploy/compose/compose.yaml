@@ -26,6 +26,8 @@ x-cluster: &cluster
   # A member with an empty volume founds, joins or repairs, as its peers' answers require. That is safe, because a
   # container never starts without its named volume.
   ETCD_AUTO_JOIN: "true"
+  # With "existing", the members found no cluster even if all volumes are empty.
+  ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:
   infra1:

@@ -128,6 +128,13 @@ spec:
             # because a pod never starts without its claim.
             - --auto-join
           env:
+            # This config map is optional. With "existing", the members found no cluster even if all volumes are empty.
+            - name: ETCD_INITIAL_CLUSTER_STATE
+              valueFrom:
+                configMapKeyRef:
+                  name: etcd-founded
+                  key: state
+                  optional: true
             - name: POD_NAME
               valueFrom:
                 fieldRef:
