@@ -51,6 +51,15 @@ class AutoJoinTest {
                 .allMatch(line -> line.contains(", started,") && line.endsWith("false"));
     }
 
+    private static String idOfSecond(Group group) {
+        String line = group.ctlUntilDone(0, ROOT, "member", "list")
+                .lines()
+                .filter(member -> member.contains(", m1, "))
+                .findFirst()
+                .orElseThrow();
+        return line.substring(0, line.indexOf(','));
+    }
+
     @Test
     void shouldGrowAClusterWithUsersAndTakeBackARemovedMemberOnlyAtItsNextStart() throws IOException {
         String right = passwordFlag("right", "secret\r\n");
@@ -70,14 +79,14 @@ class AutoJoinTest {
             assertVoters(group, 2, ROOT);
             assertThat(second.dataDirectory().resolve("member/set-aside")).doesNotExist();
 
-            String oldId = group.id(1);
+            String oldId = idOfSecond(group);
             group.changeUntilDone(ROOT, "member", "remove", oldId);
             awaitLine(second, "this member has been removed from its cluster");
             assertVoters(group, 1, ROOT);
             second.terminate(LIMIT);
             second.start();
             awaitLine(second, JOINED);
-            assertThat(group.id(1)).isNotEqualTo(oldId);
+            assertThat(idOfSecond(group)).isNotEqualTo(oldId);
             assertThat(second.dataDirectory().resolve("member/set-aside/lmdb/data.mdb"))
                     .isNotEmptyFile();
 

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
  */
 public final class EmptyDirectory {
     private static final String STAGING = "seeding";
+    private static final String FILES_OF_WAITING = "lock|(last-run|repair\\.json)(\\.tmp)?";
 
     /** Is asked when the new files are complete, and before the server can see them. */
     @FunctionalInterface
@@ -42,10 +43,7 @@ public final class EmptyDirectory {
         wal = LocalFiles.realWal(member, config.walDir().toAbsolutePath().normalize());
     }
 
-    /**
-     * Any file counts, even a damaged one. A server that has only waited leaves its lock, empty directories, and a
-     * record without a step.
-     */
+    /** Any file counts, even a damaged one, except for those of a server that has only waited. */
     public boolean hasData() throws IOException {
         if (hasLog()) {
             return true;
@@ -53,13 +51,12 @@ public final class EmptyDirectory {
         if (Files.notExists(member)) {
             return false;
         }
-        RepairFiles repair = new RepairFiles(member, wal);
-        if (repair.load().step() != RepairRecord.Step.NONE) {
+        if (new RepairFiles(member, wal).load().step() != RepairRecord.Step.NONE) {
             return true;
         }
         try (Stream<Path> files = Files.walk(member, FileVisitOption.FOLLOW_LINKS)) {
-            return files.anyMatch(
-                    file -> !Files.isDirectory(file) && !file.equals(member.resolve("lock")) && !repair.isRecord(file));
+            return files.filter(file -> !Files.isDirectory(file))
+                    .anyMatch(file -> !member.relativize(file).toString().matches(FILES_OF_WAITING));
         }
     }
 

@@ -76,11 +76,6 @@ public class RepairFiles {
         }
     }
 
-    /** Whether this file is the record, or what a crash has left of a new one. */
-    public boolean isRecord(Path file) {
-        return file.equals(member.resolve(RECORD)) || file.equals(member.resolve(RECORD + ".tmp"));
-    }
-
     public void save(RepairRecord record) throws IOException {
         RegularFiles.replace(member.resolve(RECORD), RepairFormat.encode(record));
     }
