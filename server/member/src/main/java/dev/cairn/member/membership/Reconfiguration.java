@@ -95,12 +95,13 @@ public final class Reconfiguration {
         if (refuseZero(id, completion)) {
             return;
         }
-        boolean isVoter = cluster.view().voters().stream().anyMatch(voter -> voter.id() == id);
+        boolean isOtherVoter =
+                id != cluster.localId() && cluster.view().voters().stream().anyMatch(voter -> voter.id() == id);
         raft.change(
                 ConfChangeType.REMOVE_NODE,
                 id,
                 ByteString.EMPTY,
-                isVoter ? completion.after(members -> makeDurable(members, completion)) : completion);
+                isOtherVoter ? completion.after(members -> makeDurable(members, completion)) : completion);
     }
 
     /**

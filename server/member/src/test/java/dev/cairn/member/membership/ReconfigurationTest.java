@@ -113,6 +113,24 @@ class ReconfigurationTest {
         assertThat(proposed).containsExactly("REMOVE_NODE 1 ");
     }
 
+    @Test
+    void shouldLogAnotherEntryOnlyAfterTheLastOtherVoterIsRemoved() {
+        cluster.add(new Member(LEARNER, List.of("http://h:2"), true, "", List.of()));
+        cluster.add(new Member(3, List.of("http://h:3"), false, "three", List.of()));
+        cluster.add(new Member(4, List.of("http://h:4"), false, "four", List.of()));
+
+        for (long id : List.of(4L, 3L, LEARNER)) {
+            reconfiguration(false).remove(id, new Outcome<>());
+        }
+
+        assertThat(proposed)
+                .containsExactly(
+                        "REMOVE_NODE 4 ",
+                        "REMOVE_NODE 3 ",
+                        "UPDATE_NODE 1 {\"id\":1,\"peerURLs\":[\"http://h:1\"]}",
+                        "REMOVE_NODE 2 ");
+    }
+
     private Reconfiguration reconfiguration(boolean strict) {
         Clock clock = Clock.fixed(Instant.ofEpochSecond(1_700_000_000), ZoneOffset.UTC);
         return new Reconfiguration(cluster, new Recording(), strict, PeerActivity.NONE, clock, promotions::add);
@@ -132,6 +150,9 @@ class ReconfigurationTest {
         public void change(
                 ConfChangeType type, long memberId, ByteString context, Completion<Cluster.View> completion) {
             proposed.add(type + " " + MemberIdentity.hex(memberId) + " " + context.toStringUtf8());
+            if (type == ConfChangeType.REMOVE_NODE) {
+                cluster.remove(memberId, context);
+            }
             completion.complete(cluster.view());
         }
 
