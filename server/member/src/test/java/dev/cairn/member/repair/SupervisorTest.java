@@ -191,6 +191,21 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Test
+    void shouldReadTheRecordsThatAutoJoinHasStored() throws IOException {
+        copySample("founding.json");
+        RepairRecord founding = files().load();
+        Files.delete(directory.resolve("member/repair.json"));
+        copySample("removed.json");
+        RepairRecord removed = files().load();
+
+        assertThat(founding.step()).isEqualTo(Step.FOUNDING);
+        assertThat(founding.members()).extracting(Member::name).containsExactly("m2", "m1");
+        assertThat(removed.step()).isEqualTo(Step.REMOVED);
+        assertThat(List.of(founding.identity(), removed.identity()))
+                .containsOnly(new MemberIdentity(0xad2a858118c9a1f3L, 0x2943212f5e2cf73L));
+    }
+
+    @Test
     void shouldFinishOneRepairHoweverEarlyEachProcessEnds() throws Exception {
         for (int steps = 1; running == null; steps++) {
             assertThat(steps).isLessThan(20);
