@@ -55,6 +55,8 @@ class MemberSeedTest {
             long saved;
             try (Client client = new Client(first)) {
                 lostId = client.status().getHeader().getClusterId();
+                // No state before the first full backup can be restored.
+                new Backups(backups).awaitReached(new Target.AtRevision(client.put("key", "first", 0)), first);
                 saved = client.put("key", "saved", 0);
                 long later = client.put("key", "later", 0);
                 new Backups(backups).awaitReached(new Target.AtRevision(later), first);
