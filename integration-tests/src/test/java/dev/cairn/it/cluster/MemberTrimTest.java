@@ -88,9 +88,11 @@ class MemberTrimTest {
                 Group.found(directory, List.of("--bcrypt-cost=4"), Group.ours(), Group.real(), Group.real())) {
             String at = endpoints(group, 0) + " --wait=0s";
             String larger = keep(group, 3) + ",m3=http://127.0.0.1:1";
-            assertThat(trim(larger, at).success()).startsWith("Nothing to remove");
-            assertRefused(trim("--keep=m0=http://127.0.0.1:1", at), "the peer URL of none of the members");
-            assertRefused(trim(keep(group, 2) + ",m2=http://127.0.0.1:1", at), "but another peer URL");
+            // These three end at the first response, which a busy machine may delay beyond one attempt.
+            String patient = endpoints(group, 0);
+            assertThat(trim(larger, patient).success()).startsWith("Nothing to remove");
+            assertRefused(trim("--keep=m0=http://127.0.0.1:1", patient), "the peer URL of none of the members");
+            assertRefused(trim(keep(group, 2) + ",m2=http://127.0.0.1:1", patient), "but another peer URL");
             assertRefused(trim(keep(group, 2) + ",m9=http://127.0.0.1:1", at), "m9 is to stay, but is not a member");
 
             // The user is ignored while authentication is off.
