@@ -106,7 +106,7 @@ final class InitialMembership {
     private static void refuseSecondCluster(PeerQueries.RemoteCluster running, List<String> listed)
             throws StartException {
         for (Member member : running.members()) {
-            if (isPublished(member) && member.hasAnyOf(listed)) {
+            if (member.published() && member.hasAnyOf(listed)) {
                 throw new StartException("refusing to found a second cluster: " + member.name() + " ("
                         + String.join(",", member.peerUrls()) + ") of --initial-cluster is a member of cluster "
                         + MemberIdentity.hex(running.clusterId()) + ", which runs and was founded with other flags. To"
@@ -171,7 +171,7 @@ final class InitialMembership {
         }
         List<String> ownUrls = self(members).peerUrls();
         if (repairsEmptyDirectory()
-                && existing.members().stream().anyMatch(member -> isPublished(member) && member.hasAnyOf(ownUrls))) {
+                && existing.members().stream().anyMatch(member -> member.published() && member.hasAnyOf(ownUrls))) {
             // Before the comparison with the flags, which are out of date if the cluster has grown since.
             throw new EmptiedDirectoryException(existing.members());
         }
@@ -286,18 +286,13 @@ final class InitialMembership {
 
     /** Whether the cluster serves, and does not wait for this founding member: its ID has started or is gone. */
     private static boolean hasStartedWithout(PeerQueries.RemoteCluster cluster, Member self) {
-        return cluster.members().stream().anyMatch(InitialMembership::isPublished)
-                && cluster.members().stream().noneMatch(member -> member.id() == self.id() && !isPublished(member));
-    }
-
-    /** A founder has its name from the first entry on, so only its client URLs show that it has run. */
-    private static boolean isPublished(Member member) {
-        return !member.clientUrls().isEmpty();
+        return cluster.members().stream().anyMatch(Member::published)
+                && cluster.members().stream().noneMatch(member -> member.id() == self.id() && !member.published());
     }
 
     /** Whether the cluster knows this member as started, which means that its data directory was lost. */
     private static boolean isStarted(PeerQueries.RemoteCluster cluster, Member self) {
-        return cluster.members().stream().anyMatch(member -> member.id() == self.id() && isPublished(member));
+        return cluster.members().stream().anyMatch(member -> member.id() == self.id() && member.published());
     }
 
     /** The hint how to recover a member that the cluster knows but that has lost its data. */

@@ -65,13 +65,11 @@ public final class PeerQueries {
         for (int i = 0; i < urls.size(); i++) {
             String address = urls.get(i) + MEMBERS;
             try {
-                PeerClient.Reply reply = wait(asked.get(i), limit);
-                List<Member> members = members(new String(reply.body(), StandardCharsets.UTF_8));
-                long id = Long.parseUnsignedLong(String.valueOf(reply.header(CLUSTER_ID)), 16);
-                if (members.isEmpty()) {
+                RemoteCluster cluster = cluster(wait(asked.get(i), limit));
+                if (cluster.members().isEmpty()) {
                     throw new IOException("failed to get raft cluster member(s) from the given URLs");
                 }
-                return new RemoteCluster(id, members);
+                return cluster;
             } catch (PeerFailure | JsonParseException | IllegalStateException | NumberFormatException e) {
                 if (!quietly) {
                     LOG.atWarn()
@@ -164,6 +162,12 @@ public final class PeerQueries {
             throw new JsonParseException("missing field " + name);
         }
         return value.getAsString();
+    }
+
+    /** Parses a response to {@code /members}. */
+    static RemoteCluster cluster(PeerClient.Reply reply) {
+        List<Member> members = members(new String(reply.body(), StandardCharsets.UTF_8));
+        return new RemoteCluster(Long.parseUnsignedLong(String.valueOf(reply.header(CLUSTER_ID)), 16), members);
     }
 
     /** Parses the members in a response to {@code /members}. */

@@ -149,11 +149,17 @@ public final class PeerRepairs implements Repair.Transport {
      * so that the member asks and learns why they cannot add it.
      */
     private static Presence ofMembers(String url, PeerClient.Reply response) {
-        List<Member> members = PeerQueries.members(new String(response.body(), StandardCharsets.UTF_8));
-        long clusterId = Long.parseUnsignedLong(String.valueOf(response.header("x-etcd-cluster-id")), 16);
-        List<String> urls =
-                members.stream().flatMap(member -> member.peerUrls().stream()).toList();
-        return new Presence(Presence.Kind.RUNS, urls.contains(url) ? List.of(url) : urls, clusterId, members, "", true);
+        PeerQueries.RemoteCluster cluster = PeerQueries.cluster(response);
+        List<String> urls = cluster.members().stream()
+                .flatMap(member -> member.peerUrls().stream())
+                .toList();
+        return new Presence(
+                Presence.Kind.RUNS,
+                urls.contains(url) ? List.of(url) : urls,
+                cluster.clusterId(),
+                cluster.members(),
+                "",
+                true);
     }
 
     @Override

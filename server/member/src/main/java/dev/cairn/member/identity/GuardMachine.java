@@ -265,8 +265,7 @@ final class GuardMachine {
         DirectoryIds ours = state.known().ids();
         boolean chooses = isPublished(state)
                 && ours.founding() == 0
-                && view.members().stream()
-                        .allMatch(member -> member.clientUrls().isEmpty() || ours.knows(member.id()));
+                && view.members().stream().allMatch(member -> !member.published() || ours.knows(member.id()));
         return chooses
                 ? with(state, state.known().withIds(ours.founded(member -> view.member(member) != null)))
                 : state;

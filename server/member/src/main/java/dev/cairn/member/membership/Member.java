@@ -38,7 +38,12 @@ public record Member(long id, List<String> peerUrls, boolean learner, String nam
         return peerUrls.stream().anyMatch(urls::contains);
     }
 
-    /** Whether the member has ever served. It publishes its name when it starts. */
+    /** Whether the member has published its client URLs, which proves that it has run. */
+    public boolean published() {
+        return !clientUrls.isEmpty();
+    }
+
+    /** Whether {@code etcdctl} lists the member as started. That is true of a founder even before it has run. */
     public boolean started() {
         return !name.isEmpty();
     }
