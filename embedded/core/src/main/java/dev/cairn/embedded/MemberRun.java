@@ -50,9 +50,6 @@ import org.slf4j.LoggerFactory;
 final class MemberRun {
     private static final Logger LOG = LoggerFactory.getLogger(MemberRun.class);
 
-    /** Leaves a removed member time to respond to the client that has removed it. */
-    private static final Duration REMOVED_GRACE = Duration.ofSeconds(1);
-
     private static final Duration THREADS_LIMIT = Duration.ofSeconds(10);
 
     private final EventLoops loops = EventLoops.openPortable();
@@ -358,7 +355,7 @@ final class MemberRun {
             LockSupport.park(this);
             Thread.interrupted();
         }
-        long graceEnd = System.nanoTime() + REMOVED_GRACE.toNanos();
+        long graceEnd = System.nanoTime() + Supervisor.REMOVAL_GRACE_NANOS;
         while (isRunning() && graceEnd - System.nanoTime() > 0) {
             LockSupport.parkNanos(this, graceEnd - System.nanoTime());
         }

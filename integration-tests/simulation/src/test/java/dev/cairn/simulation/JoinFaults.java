@@ -9,10 +9,11 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Injects what a plan of {@link Joins} has for a {@link StatefulSet}: changes of its size, stale names, late calls,
- * stalled supervisors and lost volumes. When the faults have ended, an {@link Operator} watches the members.
+ * stalled supervisors, lost volumes and old copies. When the faults have ended, an {@link Operator} watches the members.
  */
 final class JoinFaults implements MembershipFaults {
     private static final long MILLISECOND = 1_000_000L;
@@ -36,6 +37,9 @@ final class JoinFaults implements MembershipFaults {
 
     /** The machines that have lost their volumes, and have not voted since. */
     private final Set<SimMember> ailing = new HashSet<>();
+
+    /** A copy of the first machine's volume from before the cluster grew; null if there is none. */
+    private @Nullable SimStorage oldCopy;
 
     private int losses;
     private int round;
@@ -137,6 +141,9 @@ final class JoinFaults implements MembershipFaults {
             return;
         }
         List<SimMember> before = set.listed();
+        if (set.machines().size() == 1 && before.get(0).isWhole() && !plan.beyondQuorum()) {
+            oldCopy = before.get(0).volume().copy();
+        }
         set.resize(size, () -> {
             if (!world.calm().getAsBoolean() && random.nextBoolean()) {
                 // One process reads the new list, while the others keep the old one.
@@ -182,13 +189,19 @@ final class JoinFaults implements MembershipFaults {
 
     private void loseVolume() {
         ailing.removeIf(SimMember::isWhole);
-        SimMember victim = any(set.machines());
+        SimMember victim =
+                oldCopy == null ? any(set.machines()) : set.machines().get(0);
         if (losses < plan.losses() && victim.volume().hasRun() && mayLose(victim)) {
             scheduler.note(victim + " loses its volume");
             losses++;
             lostIds.add(victim.id());
             ailing.add(victim);
             victim.volume().replace(true);
+            if (oldCopy != null) {
+                scheduler.note(victim + " gets its old copy back");
+                victim.volume().mount(oldCopy);
+                oldCopy = null;
+            }
         }
     }
 

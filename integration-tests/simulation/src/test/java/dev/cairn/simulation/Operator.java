@@ -17,12 +17,14 @@ final class Operator {
     enum Remedy {
         /** A listed member was removed while it served, and stays out until it is restarted. */
         RESTART_REMOVED,
-        /** An empty member waits for machines that only its outdated list names. */
+        /** A member waits for machines that only its outdated list names. */
         RESTART_WITH_NEW_LIST,
         /** A member that is not listed was added after the last trim. */
         TRIM,
         /** A member has founded a cluster that never had a quorum, and the others have founded another one. */
         DELETE_VOLUME,
+        /** A member has recognized that its volume is a copy from before the cluster grew. */
+        DELETE_COPY,
         /** The others need a machine that is no longer listed: it has joined after the trim, or may have founded. */
         GROW_AGAIN
     }
@@ -66,7 +68,9 @@ final class Operator {
                 apply(Remedy.DELETE_VOLUME, () -> machine.volume().replace(true));
             } else if (supervision != null && supervision.isRetired()) {
                 apply(Remedy.RESTART_REMOVED, () -> machine.crashFor(0));
-            } else if (process == null && !world.clusters().hasServed() && machine.hasOutdatedFlags()) {
+            } else if (supervision != null && supervision.hasOldCopy()) {
+                apply(Remedy.DELETE_COPY, () -> machine.volume().replace(true));
+            } else if (process == null && awaitsListedPeers(supervision) && machine.hasOutdatedFlags()) {
                 apply(Remedy.RESTART_WITH_NEW_LIST, () -> machine.crashFor(0));
             }
         }
@@ -78,6 +82,10 @@ final class Operator {
         } else if (hasUntrimmedMember() || awaitsWitness()) {
             apply(Remedy.GROW_AGAIN, () -> set.resize(set.machines().size(), () -> {}));
         }
+    }
+
+    private boolean awaitsListedPeers(@Nullable SimSupervision supervision) {
+        return !world.clusters().hasServed() || (supervision != null && supervision.suspectsOldCopy());
     }
 
     private boolean hasUntrimmedMember() {

@@ -185,6 +185,14 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         return listening && waitingFor().contains("earlier --initial-cluster");
     }
 
+    boolean suspectsOldCopy() {
+        return listening && waitingFor().contains("has only run alone");
+    }
+
+    boolean hasOldCopy() {
+        return listening && waitingFor().contains("is a copy from before");
+    }
+
     /** Why no member runs, as the supervisor reports it. */
     String waitingFor() {
         return supervisor.waitingFor();

@@ -5,6 +5,7 @@ import static dev.cairn.it.cluster.Group.ours;
 import static dev.cairn.it.cluster.Group.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.crash.DataFiles;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -130,6 +131,35 @@ class AutoJoinTest {
                 assertThat(group.member(i).logTail()).doesNotContain("join: founding");
             }
             assertThat(group.ctlUntilDone(2, "get", "key", "--consistency=s")).contains("value");
+        }
+    }
+
+    @Test
+    void shouldNotServeFromACopyThatWasTakenBeforeTheClusterGrew() {
+        try (Group group = Group.found(directory, List.of(FLAG), ours())) {
+            ServerProcess first = group.member(0);
+            first.terminate(LIMIT);
+            Path copy = directory.resolve("copy");
+            DataFiles.copy(first.dataDirectory(), copy);
+            List<Integer> added = List.of(group.prepare(ours()), group.prepare(ours()));
+            for (int i = 0; i < group.size(); i++) {
+                begin(group.member(i).withFlags(group.flags(i, "new", FLAG)));
+            }
+            added.forEach(i -> awaitLine(group.member(i), JOINED));
+            group.ctlUntilDone(0, "put", "key", "later");
+
+            first.kill();
+            added.forEach(i -> group.member(i).kill());
+            DataFiles.copy(copy, first.withoutData().dataDirectory());
+            begin(first);
+            awaitLine(first, "has not answered whether the cluster has grown");
+            added.forEach(i -> begin(group.member(i)));
+            awaitLine(first, "this directory is a copy from before");
+            assertThat(first.logTail()).doesNotContain("ready to serve");
+
+            first.kill();
+            first.withoutData().start();
+            assertThat(group.ctlUntilDone(0, "get", "key")).contains("later");
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /** Copies and damages the files of a stopped server. Stateless. */
-final class DataFiles {
+public final class DataFiles {
     private static final int BLOCK = 1 << 16;
 
     private DataFiles() {}
@@ -22,7 +22,7 @@ final class DataFiles {
      * Copies a directory. Zeros at the end of a file become a hole, so that the 64 MB of preallocated space take no
      * disk space.
      */
-    static void copy(Path from, Path to) {
+    public static void copy(Path from, Path to) {
         try (Stream<Path> paths = Files.walk(from)) {
             for (Path path : (Iterable<Path>) paths::iterator) {
                 Path target = to.resolve(from.relativize(path));

@@ -58,9 +58,6 @@ public final class Main {
     /** How long a stop may take. Kubernetes kills a process 30 s after it has asked it to stop. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(25);
 
-    /** How long a member keeps running after its removal from the cluster. */
-    private static final Duration REMOVED_GRACE = Duration.ofSeconds(1);
-
     /** Set by {@code bin/etcd} if the output goes to a terminal. */
     private static final String TERMINAL = "cairn.terminal";
 
@@ -211,8 +208,7 @@ public final class Main {
         if (failure != null) {
             fail(log, new AtomicBoolean(), "main", failure);
         }
-        // Leaves time to respond to the client that requested the removal, and to inform the other members.
-        TimeUnit.NANOSECONDS.sleep(REMOVED_GRACE.toNanos());
+        TimeUnit.NANOSECONDS.sleep(Supervisor.REMOVAL_GRACE_NANOS);
         log.atWarn()
                 .setMessage("server error")
                 .addKeyValue("error", "the member has been permanently removed from the cluster")

@@ -75,10 +75,20 @@ public final class DirectoryIdFile {
 
     /** The text of the IDs in this WAL directory if its member has served from it; otherwise empty. Changes nothing. */
     public static String servedIds(Path directory) throws IOException {
+        Matcher fields = fieldsIn(directory);
+        return fields.find() && Boolean.parseBoolean(fields.group(1)) ? fields.group(2) : "";
+    }
+
+    /** The IDs of a stopped member, whether it has served or not; null if there are none that can be read. */
+    public static @Nullable DirectoryIds storedIds(Path directory) throws IOException {
+        Matcher fields = fieldsIn(directory);
+        return fields.find() ? DirectoryIds.parse(fields.group(2)) : null;
+    }
+
+    private static Matcher fieldsIn(Path directory) throws IOException {
         Path file = directory.resolve(NAME);
         boolean readable = Files.exists(file) && Files.size(file) <= BYTES_MAX;
-        Matcher fields = FIELDS.matcher(readable ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "");
-        return fields.find() && Boolean.parseBoolean(fields.group(1)) ? fields.group(2) : "";
+        return FIELDS.matcher(readable ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "");
     }
 
     /** Durably gives a stopped member this new ID, as both its directory ID and its founding ID. */

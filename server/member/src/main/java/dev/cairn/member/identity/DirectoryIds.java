@@ -81,7 +81,7 @@ public final class DirectoryIds {
     }
 
     /** The member that knows these IDs. */
-    long owner() {
+    public long owner() {
         return ids.keySet().iterator().next();
     }
 
@@ -93,6 +93,11 @@ public final class DirectoryIds {
     /** Whether these IDs include a directory ID for the member. */
     public boolean knows(long member) {
         return ids.containsKey(member);
+    }
+
+    /** Whether these IDs include a member other than the owner. A member's entry outlasts its removal. */
+    public boolean knowsAnyPeer() {
+        return ids.keySet().stream().anyMatch(member -> member != FOUNDING && member != owner());
     }
 
     /** The ID of the owner's founding; 0 while it has none. */

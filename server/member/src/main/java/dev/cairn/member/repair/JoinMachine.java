@@ -13,7 +13,9 @@ import dev.cairn.member.repair.SupervisorAction.RecordIdentity;
 import dev.cairn.member.repair.SupervisorAction.RecordRequest;
 import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
 import dev.cairn.member.repair.SupervisorAction.RefuseStart;
+import dev.cairn.member.repair.SupervisorAction.Retire;
 import dev.cairn.member.repair.SupervisorAction.Wait;
+import dev.cairn.member.repair.SupervisorEvent.Checked;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
@@ -22,11 +24,14 @@ import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorMachine.Transition;
 import dev.cairn.member.repair.SupervisorState.Asking;
+import dev.cairn.member.repair.SupervisorState.Checking;
 import dev.cairn.member.repair.SupervisorState.Closed;
 import dev.cairn.member.repair.SupervisorState.Ended;
 import dev.cairn.member.repair.SupervisorState.Request;
+import dev.cairn.member.repair.SupervisorState.Retired;
 import dev.cairn.member.repair.SupervisorState.Seeking;
 import dev.cairn.member.repair.SupervisorState.SettingAside;
+import dev.cairn.member.repair.SupervisorState.Starting;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -34,9 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The part of {@link SupervisorMachine} for a member with {@code --auto-join} that belongs to no cluster: it is empty,
- * or its files are those of a removed member. Stateless.
+ * or its files are those of a removed member. It also has the rows of the {@link CopyCheck}. Stateless.
  *
- * <p>Each second, such a member makes a {@link Survey}. If the verdict is ASK, it then sends the round of requests that
+ * <p>Each second, a Seeking member makes a {@link Survey}. If the verdict is ASK, it then sends the round of requests that
  * a repair sends ({@link Repair}), marked as those of a member that joins.
  *
  * <pre>
@@ -48,6 +53,11 @@ import org.jspecify.annotations.Nullable;
  *           Surveyed WAIT   no peer has run for 11 minutes            Ended
  *           Surveyed ASK, Surveyed WAIT, Refused, Rejected            Seeking
  *           Identified      the cluster has a member at its URLs      Asking, for the repair of that member
+ *           VolumeChanged                                             Closed
+ * Checking  Checked         the member may start                      Starting
+ *           Checked         the files are an old copy                 Retired
+ *           Checked         it has waited for 11 minutes              Ended
+ *           Checked                                                   Checking
  *           VolumeChanged                                             Closed
  * </pre>
  *
@@ -81,6 +91,22 @@ final class JoinMachine {
             return repair(state, identified, nowNanos);
         }
         return event instanceof VolumeChanged ? to(new Closed(null), Do.UNLOCK) : null;
+    }
+
+    /** Returns null if the event cannot occur in this state. */
+    static @Nullable Transition transition(Checking state, SupervisorEvent event, long nowNanos) {
+        if (!(event instanceof Checked checked)) {
+            return event instanceof VolumeChanged ? to(new Closed(null), Do.UNLOCK) : null;
+        }
+        Refusal refusal = checked.refusal();
+        if (refusal == null) {
+            return to(new Starting(state.damage()), Do.UNLOCK, Do.START);
+        }
+        if (refusal.obstacle() == Obstacle.OLD_COPY) {
+            return to(new Retired(), new Retire(refusal));
+        }
+        boolean exits = nowNanos - state.sinceNanos() >= ALONE_NANOS;
+        return exits ? to(new Ended(null), new RefuseStart(refusal)) : to(state, new Wait(refusal));
     }
 
     private static @Nullable Transition surveyed(Seeking state, Survey.Outcome outcome, long nowNanos) {

@@ -37,6 +37,9 @@ public enum Obstacle {
     SEVERAL_CLUSTERS("the peers run different clusters"),
     CLUSTER_WITHOUT_LEADER("the peers run cluster %s, which has no leader"),
     NO_PEER_ADMITS("the peers cannot add a member at its own request; upgrade them, or run etcdutl member add"),
+    MAY_HAVE_GROWN("this directory has only run alone, and %s has not answered whether the cluster has grown since;"
+            + " start that member, or restart this one with an --initial-cluster without it"),
+    OLD_COPY("this directory is a copy from before %s joined the cluster; restart this member with an empty directory"),
     RETIRED("this member has been removed from its cluster; if it is restarted with an --initial-cluster that names a"
             + " running member, it joins as a new one"),
 

@@ -3,6 +3,8 @@ package dev.cairn.member.repair;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A member's answer to a {@link Survey}: whether it is empty, and otherwise which cluster it runs. Immutable.
@@ -25,7 +27,7 @@ public record Presence(
     public enum Kind {
         /** The member has no data, and looks for its cluster. */
         EMPTY,
-        /** The member has belonged to a cluster, and does not run: it has been removed, or waits for its repair. */
+        /** The member has belonged to a cluster, and does not run: it has been removed, or waits for its peers. */
         STOPPED,
         /** The member runs on its data, with or without a quorum. */
         RUNS
@@ -34,6 +36,12 @@ public record Presence(
     public Presence {
         peerUrls = List.copyOf(peerUrls);
         members = List.copyOf(members);
+    }
+
+    /** The answer at this URL; null if there is none, or if it is from a member that does not have the URL. */
+    static @Nullable Presence at(String url, Map<String, Presence> answers) {
+        Presence answer = answers.get(url);
+        return answer != null && answer.peerUrls().contains(url) ? answer : null;
     }
 
     static Presence empty(FoundingPlan plan) {

@@ -6,6 +6,7 @@ import dev.cairn.files.RegularFiles;
 import dev.cairn.files.RetiredFile;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.wal.WalDirectory;
 import java.io.IOException;
@@ -83,6 +84,11 @@ public class RepairFiles {
     /** The directory IDs in the WAL directory if the member has served from it; otherwise empty. */
     public String servedIds() throws IOException {
         return DirectoryIdFile.servedIds(wal);
+    }
+
+    @Nullable
+    DirectoryIds storedIds() throws IOException {
+        return DirectoryIdFile.storedIds(wal);
     }
 
     boolean isEmpty() throws IOException {

@@ -2,17 +2,15 @@ package dev.cairn.member.repair;
 
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.failpoint.FailPoint;
-import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.RemovedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.corruption.Damage;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairRecord.Step;
 import dev.cairn.member.repair.SupervisorAction.AskToJoin;
+import dev.cairn.member.repair.SupervisorAction.Check;
 import dev.cairn.member.repair.SupervisorAction.Do;
 import dev.cairn.member.repair.SupervisorAction.GiveUp;
 import dev.cairn.member.repair.SupervisorAction.MoveFiles;
@@ -21,8 +19,10 @@ import dev.cairn.member.repair.SupervisorAction.RecordMembers;
 import dev.cairn.member.repair.SupervisorAction.RecordRequest;
 import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
 import dev.cairn.member.repair.SupervisorAction.RefuseStart;
+import dev.cairn.member.repair.SupervisorAction.Retire;
 import dev.cairn.member.repair.SupervisorAction.Wait;
 import dev.cairn.member.repair.SupervisorEvent.Approved;
+import dev.cairn.member.repair.SupervisorEvent.Checked;
 import dev.cairn.member.repair.SupervisorEvent.Directory;
 import dev.cairn.member.repair.SupervisorEvent.Failed;
 import dev.cairn.member.repair.SupervisorEvent.Fault;
@@ -37,6 +37,7 @@ import dev.cairn.member.repair.SupervisorEvent.Started;
 import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
+import dev.cairn.member.repair.SupervisorState.Checking;
 import dev.cairn.member.repair.SupervisorState.Closed;
 import dev.cairn.member.repair.SupervisorState.Damaged;
 import dev.cairn.member.repair.SupervisorState.Ended;
@@ -71,10 +72,9 @@ public final class Supervisor implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final long TICK_NANOS = 3 * SECOND;
-    private static final long ROUND_POLL_NANOS = SECOND / 50;
 
     /** A removed member keeps running for this long, to respond to the client that removed it and to tell its peers. */
-    private static final long REMOVAL_GRACE_NANOS = SECOND;
+    public static final long REMOVAL_GRACE_NANOS = SECOND;
 
     /** The term of the entries that the initial members write before there is a leader. */
     private static final long FOUNDING_TERM = 1;
@@ -120,23 +120,17 @@ public final class Supervisor implements Duty {
     private final RepairFiles files;
     private final Host host;
     private final SupervisorMachine machine;
+    private final RepairJournal journal;
+    private final Rounds rounds = new Rounds();
     private final RefusalLog refusals = new RefusalLog();
     private volatile SupervisorState state = new Closed(null);
 
     /** What the stopped member tells the peers that look for their cluster; null between two answers. */
     private volatile @Nullable Presence presence;
 
-    /** The current content of {@code repair.json}. */
-    private RepairRecord record = RepairRecord.NONE;
-
     // The resources that the actions have opened. At most one of run and pause is set.
     private @Nullable Run run;
     private @Nullable Pause pause;
-    private @Nullable Repair round;
-    private @Nullable Survey survey;
-
-    /** When the next round begins; null if none is to begin. */
-    private @Nullable Long roundNanos;
 
     /** When the running member was first seen to be removed; null if it was not. */
     private @Nullable Long removalNanos;
@@ -148,6 +142,7 @@ public final class Supervisor implements Duty {
         this.config = config;
         this.files = files;
         this.host = host;
+        journal = new RepairJournal(files, config.autoRepair(), host::metrics);
         machine = new SupervisorMachine(SupervisorMachine.Settings.of(config));
         if (config.repairEmptyDataDir() && !config.autoRepair()) {
             LOG.warn("--repair-empty-data-dir has no effect without --auto-repair");
@@ -205,7 +200,7 @@ public final class Supervisor implements Duty {
 
     private boolean isUnattached() {
         SupervisorState now = state;
-        return now instanceof Seeking || now instanceof Retired;
+        return now instanceof Seeking || now instanceof Checking || now instanceof Retired;
     }
 
     /** The answer to a {@link Survey} during a pause; null if the member has none yet, or is about to start. */
@@ -223,10 +218,7 @@ public final class Supervisor implements Duty {
         if (event != null) {
             handle(event, nowNanos);
         }
-        long waitNanos = state instanceof Closed ? 0 : round != null || survey != null ? ROUND_POLL_NANOS : SECOND;
-        if (roundNanos != null) {
-            waitNanos = Math.min(waitNanos, roundNanos - nowNanos);
-        }
+        long waitNanos = state instanceof Closed ? 0 : Math.min(SECOND, rounds.waitNanos(nowNanos));
         deadlineNanos = state instanceof Serving && removalNanos == null ? tickNanos : nowNanos + waitNanos;
         return 0;
     }
@@ -246,23 +238,28 @@ public final class Supervisor implements Duty {
         }
     }
 
-    private @Nullable SupervisorEvent observe(long nowNanos) throws IOException, StartException {
+    private @Nullable SupervisorEvent observe(long nowNanos) throws IOException {
         if (state instanceof Closed) {
-            record = files.load();
-            return new Loaded(record.step());
+            journal.load();
+            RepairRecord record = journal.record();
+            return new Loaded(
+                    record.step(), config.autoJoin() ? CopyCheck.of(config, record, files.storedIds()) : null);
         }
+        if (state instanceof Running) {
+            return observe(Objects.requireNonNull(run), nowNanos);
+        }
+        return hasVolumeChanged() ? new VolumeChanged() : rounds.advance(nowNanos);
+    }
+
+    private boolean hasVolumeChanged() throws IOException {
         if (state instanceof Stopped stopped) {
-            boolean sameVolume = files.servedIds().equals(stopped.request().directoryIds());
-            return sameVolume ? advanceRound(Objects.requireNonNull(pause).transport(), nowNanos) : new VolumeChanged();
+            return !files.servedIds().equals(stopped.request().directoryIds());
         }
-        if (state instanceof Seeking seeking) {
-            boolean sameVolume =
-                    files.isBlank() == seeking.isBlank() && files.servedIds().equals(seeking.directoryIds());
-            return sameVolume
-                    ? seek(seeking, Objects.requireNonNull(pause).transport(), nowNanos)
-                    : new VolumeChanged();
+        if (state instanceof Checking checking) {
+            return !checking.check().isFor(files.storedIds());
         }
-        return state instanceof Running ? observe(Objects.requireNonNull(run), nowNanos) : null;
+        return state instanceof Seeking seeking
+                && (files.isBlank() != seeking.isBlank() || !files.servedIds().equals(seeking.directoryIds()));
     }
 
     private @Nullable SupervisorEvent observe(Run member, long nowNanos) throws IOException {
@@ -284,7 +281,7 @@ public final class Supervisor implements Duty {
             tickNanos = nowNanos + TICK_NANOS;
             return new Tick(member.damage().get());
         }
-        return advanceRound(member.transport(), nowNanos);
+        return rounds.advance(nowNanos);
     }
 
     private Failed failed(Fault fault, @Nullable Throwable failure, boolean used, List<Member> members)
@@ -296,39 +293,50 @@ public final class Supervisor implements Duty {
         return new Failed(
                 fault,
                 failure,
-                new Directory(record, ids, blank, used, members, examines ? files.moveRefusal() : null));
+                new Directory(journal.record(), ids, blank, used, members, examines ? files.moveRefusal() : null));
     }
 
-    /** Begins a survey when one is due, and returns its outcome, or that of the round that follows it. */
-    private @Nullable SupervisorEvent seek(Seeking seeking, Repair.Transport transport, long nowNanos)
-            throws IOException, StartException {
-        if (roundNanos != null && nowNanos - roundNanos >= 0) {
-            roundNanos = null;
-            FoundingPlan plan = FoundingPlan.of(config);
-            survey = new Survey(seeking.wasRemoved() ? plan.allowing(false) : plan.after(record.members()), transport);
-        }
-        if (survey == null) {
-            return advanceRound(transport, nowNanos);
-        }
-        Survey.Outcome outcome = survey.advance();
-        if (outcome == null) {
-            return null;
-        }
-        survey = null;
-        return new Surveyed(outcome);
+    private Repair.Transport transport() {
+        return run != null ? run.transport() : Objects.requireNonNull(pause).transport();
     }
 
-    /** Begins a round when one is due, and returns its outcome when it has one. */
-    private @Nullable SupervisorEvent advanceRound(Repair.Transport transport, long nowNanos) throws IOException {
-        if (roundNanos != null && nowNanos - roundNanos >= 0) {
-            roundNanos = null;
-            round = Repair.toReplace(config, record, files.servedIds(), run != null, transport);
+    private void startSurveys(long nowNanos) throws IOException, StartException {
+        FoundingPlan listed = FoundingPlan.of(config);
+        RepairRecord record = journal.record();
+        if (isEmptyAndSeeking()) {
+            journal.save(new RepairRecord(
+                    record.step(), record.reason(), record.identity(), listed.union(record.members())));
+            presence = Presence.empty(listed);
         }
-        ReplaceResponse response = round == null ? null : round.advance();
-        if (response == null) {
-            return null;
-        }
-        round = null;
+        FoundingPlan plan = isEmptyAndSeeking() ? listed.after(record.members()) : listed.allowing(false);
+        rounds.start(() -> roundOf(new Survey(plan, transport())), nowNanos);
+    }
+
+    private static Rounds.Round roundOf(Survey survey) {
+        return () -> {
+            Survey.Outcome outcome = survey.advance();
+            return outcome == null ? null : new Surveyed(outcome);
+        };
+    }
+
+    private Rounds.Round roundOf(CopyCheck check) {
+        Poll poll = new Poll(transport(), List.of());
+        poll.ask(check.peerUrls());
+        return () -> poll.isComplete() ? new Checked(check.refusal(poll.answers())) : null;
+    }
+
+    private Rounds.Round roundOf(Repair repair) {
+        return () -> {
+            ReplaceResponse response = repair.advance();
+            return response == null ? null : eventOf(response);
+        };
+    }
+
+    private Rounds.Round askForReplacement() throws IOException {
+        return roundOf(Repair.toReplace(config, journal.record(), files.servedIds(), run != null, transport()));
+    }
+
+    private SupervisorEvent eventOf(ReplaceResponse response) throws IOException {
         return switch (response.kind()) {
             case IDENTIFIED -> new Identified(response.identity(), response.members());
             case JOIN -> new Replaced(response.identity(), response.members(), response.directoryIds());
@@ -341,7 +349,7 @@ public final class Supervisor implements Duty {
     private Approved approved(Run member) throws IOException {
         Refusal unfit = files.stopRefusal(member.snapshotBytes().getAsLong());
         List<Member> members = member.cluster().view().members();
-        return new Approved(new Directory(record, files.servedIds(), false, member.used(), members, unfit));
+        return new Approved(new Directory(journal.record(), files.servedIds(), false, member.used(), members, unfit));
     }
 
     private void handle(SupervisorEvent event, long nowNanos) throws IOException, StartException, InterruptedException {
@@ -362,31 +370,34 @@ public final class Supervisor implements Duty {
         if (action instanceof Do simple) {
             perform(simple, nowNanos);
         } else if (action instanceof RecordMembers members) {
-            recordMembers(Objects.requireNonNull(run).cluster(), members.keepsRequest());
+            journal.recordMembers(Objects.requireNonNull(run).cluster(), members.keepsRequest());
         } else if (action instanceof RecordRequest request) {
-            recordRequest(request.record());
+            journal.recordRequest(request.record());
         } else if (action instanceof RecordIdentity identity) {
-            save(identity.record());
+            journal.save(identity.record());
         } else if (action instanceof RecordSuccessor successor) {
-            recordSuccessor(successor.record());
+            journal.recordSuccessor(successor.record());
         } else if (action instanceof MoveFiles move) {
-            moveFiles(move.deletable());
+            journal.moveFiles(move.deletable());
             handle(new FilesMoved(), nowNanos);
         } else if (action instanceof AskToJoin ask) {
-            round = Repair.toJoin(
-                    config, ask.cluster(), Objects.requireNonNull(pause).transport());
+            rounds.followWith(roundOf(Repair.toJoin(config, ask.cluster(), transport())));
+        } else if (action instanceof Check check) {
+            rounds.start(() -> roundOf(check.check()), nowNanos);
+        } else if (action instanceof Retire retire) {
+            refusals.reportJoin(retire.refusal(), nowNanos);
         } else if (action instanceof RefuseStart refused) {
             throw new StartException(refused.refusal().text());
         } else if (action instanceof Wait wait && isUnattached()) {
             refusals.reportJoin(wait.refusal(), nowNanos);
-            roundNanos = state instanceof Seeking ? Long.valueOf(nowNanos + SECOND) : null;
+            rounds.repeatAt(nowNanos + SECOND);
         } else if (action instanceof Wait wait) {
             host.metrics().postponed.increment();
             String damage = state instanceof Damaged damaged
                     ? damaged.damage()
-                    : record.reason().text();
+                    : journal.record().reason().text();
             refusals.report(wait.refusal(), damage, nowNanos);
-            roundNanos = nowNanos + SECOND;
+            rounds.repeatAt(nowNanos + SECOND);
         } else {
             LOG.warn("repair: impossible; {}", ((GiveUp) action).refusal());
         }
@@ -395,6 +406,7 @@ public final class Supervisor implements Duty {
     private void perform(Do action, long nowNanos) throws IOException, StartException, InterruptedException {
         switch (action) {
             case START -> start(nowNanos);
+            case SKIP_START -> skipStart(nowNanos);
             case SERVE -> {
                 tickNanos = nowNanos;
                 Objects.requireNonNull(run).serve().run();
@@ -402,7 +414,7 @@ public final class Supervisor implements Duty {
             case STOP -> {
                 Run member = run;
                 run = null;
-                round = null;
+                rounds.cancel();
                 removalNanos = null;
                 if (member != null) {
                     member.close().run();
@@ -412,43 +424,32 @@ public final class Supervisor implements Duty {
             case LOCK -> {
                 pause = host.pause(false);
                 // Another process may have moved the files while it held the lock.
-                record = files.load();
+                journal.load();
             }
             case UNLOCK -> {
-                round = null;
-                survey = null;
-                roundNanos = null;
+                rounds.cancel();
                 LOG.info(config.autoJoin() ? "join: opening the files" : "repair: opening the files");
                 onStop();
             }
-            case ASK -> roundNanos = nowNanos;
-            case SURVEY -> {
-                FoundingPlan plan = FoundingPlan.of(config);
-                if (isEmptyAndSeeking()) {
-                    save(new RepairRecord(
-                            record.step(), record.reason(), record.identity(), plan.union(record.members())));
-                    presence = Presence.empty(plan);
-                }
-                roundNanos = nowNanos;
-            }
-            case RECORD_REMOVAL -> save(record.at(Step.REMOVED));
+            case ASK -> rounds.start(this::askForReplacement, nowNanos);
+            case SURVEY -> startSurveys(nowNanos);
+            case RECORD_REMOVAL -> journal.save(journal.record().at(Step.REMOVED));
             case REFUSE_FORCED_START ->
                 throw new StartException("--force-new-cluster is refused: a repair has replaced this member, and its"
                         + " files may be in member/set-aside; see docs/operate/lost-quorum.md#a-member-under-repair");
         }
     }
 
-    private void start(long nowNanos) throws IOException, StartException, InterruptedException {
-        if (config.autoJoin() && record.step() == Step.REMOVED) {
-            // The files are not opened again. If the operator has deleted them, the member is an empty one.
-            boolean blank = files.isBlank();
-            StartException removed = new RemovedMemberException("the member has been removed from its cluster");
-            handle(failed(blank ? Fault.NO_DATA : Fault.REMOVED, removed, true, List.of()), nowNanos);
-            if (isOver()) {
-                throw removed;
-            }
-            return;
+    private void skipStart(long nowNanos) throws IOException, StartException, InterruptedException {
+        StartException removed = new RemovedMemberException("the member has been removed from its cluster");
+        // If the operator has deleted the files, the member is an empty one.
+        handle(failed(files.isBlank() ? Fault.NO_DATA : Fault.REMOVED, removed, true, List.of()), nowNanos);
+        if (isOver()) {
+            throw removed;
         }
+    }
+
+    private void start(long nowNanos) throws IOException, StartException, InterruptedException {
         try {
             run = host.start();
         } catch (IOException | StartException | RuntimeException e) {
@@ -459,13 +460,7 @@ public final class Supervisor implements Duty {
             }
             return;
         }
-        if (record.step() == Step.JOINING) {
-            host.metrics().joined.increment();
-        }
-        if (record.step() == Step.JOINING || record.step() == Step.FOUNDING) {
-            // The start has already reset the step in repair.json.
-            record = record.at(Step.NONE);
-        }
+        journal.started();
         handle(new Started(), nowNanos);
     }
 
@@ -479,69 +474,7 @@ public final class Supervisor implements Duty {
         // Once the cluster has removed an empty member at its request, its start can fail with various errors. So if it
         // has asked, look at the files instead of the error.
         boolean isEmpty = Damage.cause(failure, EmptiedDirectoryException.class) != null
-                || (record.step() == Step.ASKING && files.isEmpty());
+                || (journal.record().step() == Step.ASKING && files.isEmpty());
         return isEmpty ? Fault.NO_DATA : Fault.OTHER;
-    }
-
-    /** Records the current members. Also deletes the store of an earlier repair if the disk is short of space. */
-    private void recordMembers(Cluster cluster, boolean keepsRequest) {
-        boolean asked = keepsRequest && record.step() == Step.ASKING;
-        RepairRecord current = new RepairRecord(
-                asked ? Step.ASKING : Step.NONE,
-                asked ? record.reason() : RepairReason.NONE,
-                cluster.identity(),
-                cluster.view().members());
-        try {
-            if (!current.equals(record) && (config.autoRepair() || record.step() != Step.NONE)) {
-                save(current);
-            }
-            if (config.autoRepair()) {
-                files.makeRoom();
-            }
-        } catch (IOException e) {
-            LOG.warn("repair: failed to update the files for a later repair: {}", GoErrors.text(e));
-        }
-    }
-
-    private void recordRequest(RepairRecord request) throws IOException {
-        if (record.step() != Step.ASKING) {
-            host.metrics().begun.increment();
-        }
-        save(request);
-        LOG.atError()
-                .setMessage("repair: begun; this member asks for its replacement")
-                .addKeyValue("reason", request.reason().text())
-                .log();
-    }
-
-    private void recordSuccessor(RepairRecord successor) throws IOException {
-        FailPoint.REPAIR_BEFORE_SAVE_ID.hit();
-        // Clear set-aside before saving the record. Afterwards, it may already hold files of this repair.
-        files.clearSetAside(successor.identity().memberId());
-        LOG.atInfo()
-                .setMessage("repair: the cluster has replaced this member")
-                .addKeyValue(
-                        "old-member-id", MemberIdentity.hex(record.identity().memberId()))
-                .addKeyValue(
-                        "local-member-id",
-                        MemberIdentity.hex(successor.identity().memberId()))
-                .log();
-        save(successor);
-        host.metrics().replaced.increment();
-    }
-
-    private void moveFiles(boolean deletable) throws IOException {
-        if (record.step() == Step.SETTING_ASIDE) {
-            files.setAside(deletable);
-            save(record.at(Step.JOINING));
-            host.metrics().setAside.increment();
-            LOG.info("repair: set the old files aside");
-            files.makeRoom();
-        }
-    }
-
-    private void save(RepairRecord next) throws IOException {
-        files.save(next);
-        record = next;
     }
 }

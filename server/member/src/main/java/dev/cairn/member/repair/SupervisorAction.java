@@ -9,6 +9,8 @@ sealed interface SupervisorAction {
     enum Do implements SupervisorAction {
         /** Opens the files and starts the member. Leads to {@code Started} or {@code Failed}. */
         START,
+        /** Leads to {@code Failed} without opening the files, which are those of a removed member. */
+        SKIP_START,
         /** Lets the member serve clients. */
         SERVE,
         /** Closes the member if it runs, locks the directory, and listens at the peer URLs. */
@@ -46,6 +48,12 @@ sealed interface SupervisorAction {
 
     /** Begins a round of requests that the cluster of this record add the member. */
     record AskToJoin(RepairRecord cluster) implements SupervisorAction {}
+
+    /** Begins a round of this check at once. */
+    record Check(CopyCheck check) implements SupervisorAction {}
+
+    /** Reports why the member stays out of its cluster, and sends no more rounds. */
+    record Retire(Refusal refusal) implements SupervisorAction {}
 
     /** Fails the start. */
     record RefuseStart(Refusal refusal) implements SupervisorAction {}

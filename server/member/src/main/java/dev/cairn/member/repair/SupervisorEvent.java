@@ -7,8 +7,19 @@ import org.jspecify.annotations.Nullable;
 
 /** What {@link Supervisor} observes, as inputs of {@link SupervisorMachine}. Immutable. */
 sealed interface SupervisorEvent {
-    /** The record has been read. */
-    record Loaded(RepairRecord.Step step) implements SupervisorEvent {}
+    /**
+     * The record has been read.
+     *
+     * @param check what the peers must confirm before the files are opened; null if nothing
+     */
+    record Loaded(RepairRecord.Step step, @Nullable CopyCheck check) implements SupervisorEvent {}
+
+    /**
+     * A round of a {@link CopyCheck} has ended.
+     *
+     * @param refusal null if the member may start
+     */
+    record Checked(@Nullable Refusal refusal) implements SupervisorEvent {}
 
     /** A {@link Survey} has ended. */
     record Surveyed(Survey.Outcome outcome) implements SupervisorEvent {}

@@ -6,6 +6,7 @@ import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.RepairReason.Cause;
 import dev.cairn.member.repair.RepairRecord.Step;
+import dev.cairn.member.repair.SupervisorAction.Check;
 import dev.cairn.member.repair.SupervisorAction.Do;
 import dev.cairn.member.repair.SupervisorAction.GiveUp;
 import dev.cairn.member.repair.SupervisorAction.MoveFiles;
@@ -13,6 +14,7 @@ import dev.cairn.member.repair.SupervisorAction.RecordIdentity;
 import dev.cairn.member.repair.SupervisorAction.RecordMembers;
 import dev.cairn.member.repair.SupervisorAction.RecordRequest;
 import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
+import dev.cairn.member.repair.SupervisorAction.Retire;
 import dev.cairn.member.repair.SupervisorAction.Wait;
 import dev.cairn.member.repair.SupervisorEvent.Approved;
 import dev.cairn.member.repair.SupervisorEvent.Directory;
@@ -30,6 +32,7 @@ import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorState.Asking;
+import dev.cairn.member.repair.SupervisorState.Checking;
 import dev.cairn.member.repair.SupervisorState.Closed;
 import dev.cairn.member.repair.SupervisorState.Damaged;
 import dev.cairn.member.repair.SupervisorState.Ended;
@@ -85,9 +88,11 @@ import org.jspecify.annotations.Nullable;
  * SettingAside  FilesMoved                                                     Closed; it then joins as a learner
  * </pre>
  *
- * With {@code --auto-join}, these rows come first. {@link JoinMachine} has the transitions from Seeking.
+ * With {@code --auto-join}, these rows come first. {@link JoinMachine} has the transitions from Seeking and Checking.
  *
  * <pre>
+ * Closed        Loaded         the record says that the member is removed      Starting, which fails at once
+ *               Loaded         a sole voter whose list names other members     Checking
  * Starting      Failed         NO_DATA, or REMOVED without having asked        Seeking
  * Unpublished   Failed         REMOVED, with no cause for a repair             Seeking
  * Serving, Damaged
@@ -203,7 +208,7 @@ final class SupervisorMachine {
 
     private @Nullable Transition transition(SupervisorState state, SupervisorEvent event, long nowNanos) {
         if (state instanceof Closed closed && event instanceof Loaded loaded) {
-            return loaded(closed, loaded.step());
+            return loaded(closed, loaded, nowNanos);
         }
         if (state instanceof Starting starting && event instanceof Started) {
             return to(new Unpublished(nowNanos, starting.damage()));
@@ -227,6 +232,9 @@ final class SupervisorMachine {
         if (state instanceof Stopped stopped) {
             return whileStopped(stopped, event, nowNanos);
         }
+        if (state instanceof Checking checking) {
+            return JoinMachine.transition(checking, event, nowNanos);
+        }
         if (state instanceof Seeking seeking) {
             return JoinMachine.transition(seeking, event, nowNanos);
         }
@@ -236,13 +244,21 @@ final class SupervisorMachine {
         return null;
     }
 
-    private Transition loaded(Closed closed, Step step) {
+    private Transition loaded(Closed closed, Loaded loaded, long nowNanos) {
+        Step step = loaded.step();
         if (settings.forced() && (step == Step.SETTING_ASIDE || step == Step.JOINING)) {
             return to(new Ended(null), Do.REFUSE_FORCED_START);
         }
-        // The files are kept, because the proof that they may be deleted was lost with the process that crashed.
-        return step == Step.SETTING_ASIDE
-                ? to(new SettingAside(), Do.LOCK, new MoveFiles(false))
+        if (step == Step.SETTING_ASIDE) {
+            // The files are kept, because the proof that they may be deleted was lost with the process that crashed.
+            return to(new SettingAside(), Do.LOCK, new MoveFiles(false));
+        }
+        if (settings.joins() && step == Step.REMOVED) {
+            return to(new Starting(closed.damage()), Do.SKIP_START);
+        }
+        CopyCheck check = loaded.check();
+        return settings.joins() && check != null
+                ? to(new Checking(check, nowNanos, closed.damage()), Do.STOP, new Check(check))
                 : to(new Starting(closed.damage()), Do.START);
     }
 
@@ -279,7 +295,7 @@ final class SupervisorMachine {
         Directory directory = failed.directory();
         boolean isRemoved = failed.fault() == Fault.REMOVED && !hasAsked(directory);
         if (isRemoved && (state instanceof Serving || state instanceof Damaged)) {
-            return to(new Retired(), Do.STOP, Do.RECORD_REMOVAL, new Wait(Obstacle.RETIRED.with()));
+            return to(new Retired(), Do.STOP, Do.RECORD_REMOVAL, new Retire(Obstacle.RETIRED.with()));
         }
         // A learner that was removed before it had served has no directory IDs with which to ask for a repair.
         boolean seeks = state instanceof Starting
@@ -455,7 +471,7 @@ final class SupervisorMachine {
         if (actions.stream().anyMatch(MoveFiles.class::isInstance)) {
             check(
                     event instanceof Replaced
-                            || event.equals(new Loaded(Step.SETTING_ASIDE))
+                            || (event instanceof Loaded loaded && loaded.step() == Step.SETTING_ASIDE)
                             || (event instanceof Surveyed survey
                                     && survey.outcome().verdict() == Survey.Verdict.ENTER),
                     "files move without a successor");

@@ -30,6 +30,10 @@ sealed interface SupervisorState {
      */
     record Closed(@Nullable String damage) implements SupervisorState {}
 
+    /** The member has {@code --auto-join}, and its {@link CopyCheck} has not passed yet. Its directory is locked. */
+    record Checking(
+            CopyCheck check, long sinceNanos, @Nullable String damage) implements SupervisorState {}
+
     /** The log and the store are being opened. */
     record Starting(@Nullable String damage) implements SupervisorState {}
 
@@ -80,8 +84,8 @@ sealed interface SupervisorState {
             @Nullable Long disagreementNanos) implements SupervisorState {}
 
     /**
-     * The member has {@code --auto-join}, and an operator has removed it while it served. The process stays, because a
-     * service manager would restart it, and it would join again.
+     * The member has {@code --auto-join}, and an operator has removed it while it served, or has put back an old copy of
+     * its files. The process stays, because a service manager would restart it, and it might then join or serve.
      */
     record Retired() implements SupervisorState {}
 

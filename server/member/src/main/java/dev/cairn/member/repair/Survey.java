@@ -2,12 +2,7 @@ package dev.cairn.member.repair;
 
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,37 +46,21 @@ public final class Survey {
             Verdict verdict, MemberIdentity identity, List<Member> members, Refusal refusal, boolean peerRuns) {}
 
     private final FoundingPlan plan;
-    private final Transport transport;
-    private final Set<String> asked;
-    private final Map<String, Presence> answers = new ConcurrentHashMap<>();
-    private final AtomicInteger inFlight = new AtomicInteger();
+    private final Poll poll;
 
     public Survey(FoundingPlan plan, Transport transport) {
         this.plan = plan;
-        this.transport = transport;
-        asked = new HashSet<>(plan.self().peerUrls());
+        poll = new Poll(transport, plan.self().peerUrls());
     }
 
     /** Sends the questions that are due, and returns the outcome; null until there is one. */
     public @Nullable Outcome advance() {
-        while (inFlight.get() == 0) {
-            SurveyRules rules = new SurveyRules(plan, answers);
-            List<String> unasked = rules.peerUrls().stream().filter(asked::add).toList();
-            if (unasked.isEmpty()) {
+        while (poll.isComplete()) {
+            SurveyRules rules = new SurveyRules(plan, poll.answers());
+            if (!poll.ask(rules.peerUrls())) {
                 return rules.outcome();
             }
-            inFlight.set(unasked.size());
-            unasked.forEach(this::ask);
         }
         return null;
-    }
-
-    private void ask(String url) {
-        transport.presenceAt(url, presence -> {
-            if (presence != null) {
-                answers.put(url, presence);
-            }
-            inFlight.decrementAndGet();
-        });
     }
 }

@@ -52,7 +52,7 @@ final class SurveyRules {
         this.plan = plan;
         this.answers = new TreeMap<>(answers);
         running = this.answers.keySet().stream()
-                .map(this::answerAt)
+                .map(url -> Presence.at(url, answers))
                 .filter(presence -> presence != null && presence.kind() == Kind.RUNS)
                 .toList();
     }
@@ -147,11 +147,8 @@ final class SurveyRules {
     /** Whether the peer expects this member, and has never heard from it. */
     private static boolean awaits(Presence peer, long memberId) {
         DirectoryIds known = DirectoryIds.parse(peer.directoryIds());
-        // A founder has its name from the first entry on, so only its client URLs show that it has run.
         return (known == null || !known.knows(memberId))
-                && peer.members().stream()
-                        .anyMatch(member ->
-                                member.id() == memberId && member.clientUrls().isEmpty());
+                && peer.members().stream().anyMatch(member -> member.id() == memberId && !member.published());
     }
 
     /** The listed members and those that these peers have reported, except for this member. */
@@ -166,15 +163,10 @@ final class SurveyRules {
 
     private @Nullable Presence answerOf(Member peer) {
         return peer.peerUrls().stream()
-                .map(this::answerAt)
+                .map(url -> Presence.at(url, answers))
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);
-    }
-
-    private @Nullable Presence answerAt(String url) {
-        Presence answer = answers.get(url);
-        return answer != null && answer.peerUrls().contains(url) ? answer : null;
     }
 
     private Outcome found() {

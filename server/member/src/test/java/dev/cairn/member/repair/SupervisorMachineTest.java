@@ -2,12 +2,14 @@ package dev.cairn.member.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairReason.Cause;
 import dev.cairn.member.repair.RepairRecord.Step;
 import dev.cairn.member.repair.SupervisorAction.GiveUp;
 import dev.cairn.member.repair.SupervisorEvent.Approved;
+import dev.cairn.member.repair.SupervisorEvent.Checked;
 import dev.cairn.member.repair.SupervisorEvent.Directory;
 import dev.cairn.member.repair.SupervisorEvent.Failed;
 import dev.cairn.member.repair.SupervisorEvent.Fault;
@@ -25,6 +27,7 @@ import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorMachine.Settings;
 import dev.cairn.member.repair.SupervisorMachine.Transition;
 import dev.cairn.member.repair.SupervisorState.Asking;
+import dev.cairn.member.repair.SupervisorState.Checking;
 import dev.cairn.member.repair.SupervisorState.Closed;
 import dev.cairn.member.repair.SupervisorState.Damaged;
 import dev.cairn.member.repair.SupervisorState.Ended;
@@ -43,6 +46,7 @@ import dev.cairn.testing.Transitions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +59,7 @@ class SupervisorMachineTest {
     private static final MemberIdentity SELF = new MemberIdentity(FakeCluster.ID, 3);
     private static final List<Member> MEMBERS =
             new FakeCluster(3).cluster.view().members();
+    private static final CopyCheck CHECK = new CopyCheck(Objects.requireNonNull(DirectoryIds.parse(IDS)), List.of());
     private static final Throwable DAMAGE = new DamagedStoreException("a checksum");
 
     private static RepairRecord record(Step step, Cause cause) {
@@ -72,6 +77,7 @@ class SupervisorMachineTest {
             states.add(new Removed(request));
         }
         states.addAll(List.of(new Seeking(false, true, "", 0, null), new Seeking(true, false, IDS, 0, 0L)));
+        states.addAll(List.of(new Checking(CHECK, 0, null), new Checking(CHECK, -2 * LATE, null)));
         states.addAll(List.of(new Retired(), new SettingAside(), new Ended(null)));
         return states;
     }
@@ -96,7 +102,10 @@ class SupervisorMachineTest {
 
     private static List<SupervisorEvent> events() {
         List<SupervisorEvent> events = new ArrayList<>();
-        Arrays.stream(Step.values()).map(Loaded::new).forEach(events::add);
+        for (Step step : Step.values()) {
+            events.addAll(List.of(new Loaded(step, null), new Loaded(step, CHECK)));
+        }
+        events.add(new Checked(null));
         events.addAll(List.of(new Started(), new Published(), new Tick(null), new Tick("a checksum")));
         for (Directory directory : directories()) {
             Arrays.stream(Fault.values()).forEach(fault -> events.add(new Failed(fault, DAMAGE, directory)));
@@ -105,6 +114,7 @@ class SupervisorMachineTest {
         for (Obstacle obstacle : Obstacle.values()) {
             events.add(new Refused(new Refusal(obstacle, ""), false));
             events.add(new Refused(new Refusal(obstacle, ""), true));
+            events.add(new Checked(new Refusal(obstacle, "")));
         }
         events.add(new Identified(new MemberIdentity(FakeCluster.ID, 9), MEMBERS));
         List.of("", "1=a,3=c", "1=a,3=f").forEach(ids -> events.add(new Replaced(SELF, MEMBERS, ids)));
@@ -165,6 +175,8 @@ class SupervisorMachineTest {
                         Seeking Surveyed: Closed Ended Seeking SettingAside
                         Seeking Rejected: Seeking
                         Seeking VolumeChanged: Closed
+                        Checking Checked: Checking Ended Retired Starting
+                        Checking VolumeChanged: Closed
                         SettingAside FilesMoved: Closed
                         """);
     }
@@ -179,8 +191,10 @@ class SupervisorMachineTest {
                 (state, event) -> stepJoining(state, event).next());
 
         assertThat(table.lines()
-                        .filter(row -> row.matches(".*(Failed:.*(Seeking|Retired)|(Asking|Removed) Rejected).*")))
+                        .filter(row ->
+                                row.matches(".*(Loaded|Failed:.*(Seeking|Retired)|(Asking|Removed) Rejected).*")))
                 .containsExactlyInAnyOrder(
+                        "Closed Loaded: Checking SettingAside Starting",
                         "Starting Failed: Asking Ended Seeking",
                         "Unpublished Failed: Asking Ended Seeking",
                         "Serving Failed: Asking Ended Retired",

@@ -1,0 +1,102 @@
+package dev.cairn.member.repair;
+
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.identity.DirectoryIds;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether the only voter of a cluster may open its files although its list names other members. The files may
+ * be a copy from before the cluster grew. A leader exposes the old copy of any other member, but a sole voter needs no
+ * leader, and would serve as a second cluster. Immutable.
+ *
+ * <p>The first row that applies counts.
+ *
+ * <pre>
+ * the listed peers                                                        the member
+ * one has published in this founding, and the directory does not know it  is an old copy, and never starts
+ * anything else, if the directory has ever known a peer                   starts
+ * one runs without directory IDs, as etcd does                            starts
+ * one runs another founding, with a leader                                waits
+ * one is silent                                                           waits
+ * otherwise                                                               starts
+ * </pre>
+ *
+ * <p>The first row is a proof: a sole voter stores the directory ID of a new member before it accepts any message from
+ * it. The second row lets a cluster restart after it has shrunk or was recovered, when its list may name members that
+ * are gone for good.
+ *
+ * @param own the IDs in the data directory
+ * @param peerUrls the URLs of the other listed members
+ */
+record CopyCheck(DirectoryIds own, List<String> peerUrls) {
+    /**
+     * Returns null if the member needs no check.
+     *
+     * @param own null if no member has started on the directory
+     */
+    static @Nullable CopyCheck of(ServerConfig config, RepairRecord record, @Nullable DirectoryIds own) {
+        if (own == null) {
+            return null;
+        }
+        // A directory has no record if it has only run without --auto-repair.
+        boolean isSoleVoter = record.members().isEmpty()
+                ? !own.knowsAnyPeer()
+                : record.members().stream().allMatch(member -> member.learner() != (member.id() == own.owner()));
+        List<String> advertised = EtcdUrl.texts(config.initialAdvertisePeerUrls());
+        List<String> listed = config.initialPeerUrlsOfOthers().stream()
+                .filter(url -> !advertised.contains(url))
+                .toList();
+        return isSoleVoter && !listed.isEmpty() ? new CopyCheck(own, listed) : null;
+    }
+
+    /** Whether this is the check for a directory with these IDs. */
+    boolean isFor(@Nullable DirectoryIds ids) {
+        return own.toString().equals(String.valueOf(ids));
+    }
+
+    /** Why the member must not start, given the answers by URL; null if it may. */
+    @Nullable
+    Refusal refusal(Map<String, Presence> answers) {
+        List<Presence> peers = peerUrls.stream()
+                .map(url -> Presence.at(url, answers))
+                .filter(Objects::nonNull)
+                .toList();
+        List<Presence> running =
+                peers.stream().filter(peer -> peer.kind() == Presence.Kind.RUNS).toList();
+        for (Presence peer : running) {
+            if (hasJoinedLater(peer)) {
+                return Obstacle.OLD_COPY.with(String.join(",", peer.peerUrls()));
+            }
+        }
+        if (own.knowsAnyPeer()
+                || running.stream().anyMatch(peer -> peer.directoryIds().isEmpty())) {
+            return null;
+        }
+        if (running.stream().anyMatch(peer -> peer.hasLeader() && isForeign(peer))) {
+            return Obstacle.SEVERAL_CLUSTERS.with();
+        }
+        return peerUrls.stream()
+                .filter(url -> peers.stream().noneMatch(peer -> peer.peerUrls().contains(url)))
+                .findFirst()
+                .map(Obstacle.MAY_HAVE_GROWN::with)
+                .orElse(null);
+    }
+
+    private boolean isForeign(Presence peer) {
+        return DirectoryIds.conflict(own.toString(), peer.directoryIds());
+    }
+
+    private boolean hasJoinedLater(Presence peer) {
+        DirectoryIds its = DirectoryIds.parse(peer.directoryIds());
+        if (its == null || own.knows(its.owner()) || isForeign(peer)) {
+            return false;
+        }
+        // A member that was removed before this one joined is unknown too, but has neither a leader nor this one's ID.
+        boolean isLater = its.knows(own.owner()) || (peer.hasLeader() && its.founding() == own.founding());
+        return isLater && peer.members().stream().anyMatch(member -> member.id() == its.owner() && member.published());
+    }
+}
