@@ -26,8 +26,8 @@ final class Listing extends Operation<Page> {
     private final Operation<Page> firstRead;
 
     /**
-     * The query of the first page. It is null for a page of a transaction, which cannot be read anew and must not fail
-     * after the commit.
+     * The query of the first page. It is null for a page of a transaction, which cannot be read again and must not
+     * fail after the commit.
      */
     private final @Nullable Query query;
 

@@ -7,8 +7,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Work with one outcome. It has no time limit: whoever starts it gives it up. Any thread may create it; from its start
- * on it is confined to the client thread. Unlike a future, it does not catch what its continuations throw.
+ * Work with one outcome. It has no time limit: the code that starts it decides when to give it up. Any thread may
+ * create it; from its start on it is confined to the client thread. Unlike a future, it does not catch what its
+ * continuations throw.
  */
 abstract class Operation<T> {
     private Consumer<? super T> onResult = result -> {};

@@ -75,7 +75,7 @@ final class Dialer {
         this.responseBytesMax = (int) Math.min(Integer.MAX_VALUE, responseBytesMax);
     }
 
-    /** Does the work that blocks before a connection: it resolves the name anew, and gets the present TLS context. */
+    /** Does the blocking work before a connection: it resolves the name again, and gets the current TLS context. */
     void prepare(MemberUrl url, Consumer<Route> onLoop) {
         preparing.values().removeIf(CompletableFuture::isDone);
         var unused = preparing

@@ -58,7 +58,7 @@ final class Link implements Endpoint {
     /** Whether the latest probe has confirmed the quorum while nobody asked. */
     private final AtomicBoolean unclaimed = new AtomicBoolean();
 
-    /** Whether a serializable read has just found the member behind what the client has seen. */
+    /** Whether a serializable read has just found the member at an older revision than the client has seen. */
     private final AtomicBoolean lagging = new AtomicBoolean();
 
     private volatile @Nullable String retired;

@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether the member behind a link can serve. It first asks for the cluster's ID, and then makes a
+ * Finds out whether the member of a link can serve. It first asks for the cluster's ID, and then makes a
  * linearizable read once a second. Such a read fails or is late if the connection, the process or its disk is frozen,
  * or if the member has no quorum. {@link ProbeState} has the transitions. Confined to {@code etcd-io}.
  */
@@ -58,7 +58,7 @@ final class Probe {
     /** Responses that have waited in one queue may leave it in any order. */
     private static final long REORDERING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** A watch of an empty range is refused with a header, by any member and whoever asks. It needs no quorum. */
+    /** Every member refuses a watch of an empty range with a header. That needs neither a login nor a quorum. */
     private static final WatchRequest GREETING = WatchRequest.newBuilder()
             .setCreateRequest(WatchCreateRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("b"))
@@ -108,7 +108,7 @@ final class Probe {
 
     /** Creates the probes of new connections. */
     interface Factory {
-        /** Resolves the endpoint's name anew. */
+        /** Resolves the endpoint's name again. */
         void resolve(MemberUrl url, Consumer<Dialer.Route> then);
 
         /** Returns a probe that has started. It has no result before this method returns. */

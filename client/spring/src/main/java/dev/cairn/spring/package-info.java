@@ -3,7 +3,7 @@
  * dev.cairn.spring.CairnAutoConfiguration} declares. Read that class first, then {@code CairnProperties}.
  *
  * <p>All beans are thread-safe, and the package starts no thread. {@code cairn-embedded}, Spring Boot's health module
- * and Spring Integration are optional, so only classes behind a condition may refer to them.
+ * and Spring Integration are optional, so only conditionally loaded classes may refer to them.
  */
 @NullMarked
 package dev.cairn.spring;

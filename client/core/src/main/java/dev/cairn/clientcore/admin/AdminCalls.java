@@ -47,7 +47,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The request behind each method of {@link EtcdAdmin}, and whether it may be repeated. Immutable. */
+/** Builds the request for each method of {@link EtcdAdmin}, and says whether it may be repeated. Immutable. */
 record AdminCalls(Calls calls) {
     Pending<List<Member>> members() {
         return calls.repeatable(

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The request behind each method of {@link Leases}, and whether it may be repeated. Immutable. */
+/** Builds the request for each method of {@link Leases}, and says whether it may be repeated. Immutable. */
 record LeaseCalls(Calls calls) {
     Pending<Long> grant(Duration ttl) {
         return calls.repeatable(
