@@ -414,7 +414,7 @@ final class Options {
             "listen-metrics-urls",
             "",
             Section.MONITORING,
-            "Additional URLs to listen on, which serve only /metrics and the health checks.");
+            "Additional URLs to listen on, which serve only /metrics, /diagnosis and the health checks.");
 
     // Logging
     static final Option<String> LOGGER =
