@@ -17,7 +17,9 @@ final class PeerHeaders {
     /** The sender's {@link QuotaSupport}. etcd ignores it. */
     static final String QUOTAS = "X-Cairn-Quotas";
 
-    /** The sender's {@link RaftHost#directoryIds}, in requests and in responses to those for streams. etcd ignores it. */
+    /**
+     * The sender's {@link RaftHost#directoryIds}, in requests and in responses to those for streams. etcd ignores it.
+     */
     static final String DIRECTORIES = "X-Cairn-Directories";
 
     static final String DIRECTORY_MISMATCH = "data directory ID mismatch";

@@ -45,8 +45,9 @@ public interface RaftHost {
     }
 
     /**
-     * Whether messages may be exchanged with the member that presents these {@link #directoryIds}. Asked for each request
-     * and each stream before any of its messages is processed, except for members that present none, such as etcd.
+     * Whether messages may be exchanged with the member that presents these {@link #directoryIds}. Asked for each
+     * request and each stream before any of its messages is processed, except for members that present none, such as
+     * etcd.
      */
     default boolean admits(String directoryIds) {
         return true;

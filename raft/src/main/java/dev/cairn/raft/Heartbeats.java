@@ -4,7 +4,8 @@ import com.google.protobuf.ByteString;
 
 /**
  * Numbers the heartbeats that a node broadcasts, from 1 and across its terms. The number is in the heartbeat's
- * context, which every member returns in its response: 16 bits of a mark, then 48 bits of the number. Confined to the machine.
+ * context, which every member returns in its response: 16 bits of a mark, then 48 bits of the number. Confined to the
+ * machine.
  *
  * <p>If a quorum has responded to heartbeat n or a later one, no leader of a later term had been elected when n was
  * sent. A restart begins at 1 again, but also ends the term, and responses of earlier terms are ignored.

@@ -100,7 +100,9 @@ final class StreamBudget {
         return overdrawnBytes > 0;
     }
 
-    /** Ends this stream's overdraft, because its executor has seen the events. They stay charged until they are sent. */
+    /**
+     * Ends this stream's overdraft, because its executor has seen the events. They stay charged until they are sent.
+     */
     void repay() {
         if (overdrawnBytes > 0) {
             overdraft.accept(-overdrawnBytes);

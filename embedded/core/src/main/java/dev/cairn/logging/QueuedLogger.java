@@ -18,8 +18,9 @@ import org.slf4j.spi.LoggingEventBuilder;
  * Formats a line on the calling thread, and queues it for a logger of the application. Warnings and errors repeat their
  * key-value pairs in their messages, because most log patterns omit the pairs, and with them the reason.
  *
- * <p>Even a test of the level runs the application's filters, so that too is left to the queue's thread. Lines from INFO
- * up are always queued. For lower levels the last answer counts, which is renewed every second of use. Thread-safe.
+ * <p>Even a test of the level runs the application's filters, so that too is left to the queue's thread. Lines from
+ * INFO up are always queued. For lower levels the last answer counts, which is renewed every second of use.
+ * Thread-safe.
  */
 final class QueuedLogger extends LegacyAbstractLogger implements LoggingEventAware {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);

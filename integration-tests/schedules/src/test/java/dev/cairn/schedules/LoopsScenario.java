@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Clients propose, read and renew while the loops move to separate threads, and afterwards, when every thread with input runs
- * the Raft loop. Meanwhile the log's helper prepares segments.
+ * Clients propose, read and renew while the loops move to separate threads, and afterwards, when every thread with
+ * input runs the Raft loop. Meanwhile the log's helper prepares segments.
  */
 final class LoopsScenario {
     /** Two such values fill a segment. */

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Injects what a plan of {@link Joins} has for a {@link StatefulSet}: changes of its size, stale names, late calls,
- * stalled supervisors, lost volumes and old copies. When the faults have ended, an {@link Operator} watches the members.
+ * stalled supervisors, lost volumes and old copies. When the faults have ended, an {@link Operator} watches the
+ * members.
  */
 final class JoinFaults implements MembershipFaults {
     private static final long MILLISECOND = 1_000_000L;

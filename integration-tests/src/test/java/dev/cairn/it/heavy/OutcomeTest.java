@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Goal: a failure on etcd excuses as little as possible. Method: all failures of three clients against each outcome. */
+/**
+ * Goal: a failure on etcd excuses as little as possible. Method: all failures of three clients against each outcome.
+ */
 class OutcomeTest {
     private static final int LIMIT_MIB = 512;
 

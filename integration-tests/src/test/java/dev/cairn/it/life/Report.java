@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A program that prints the pauses of writes and the {@link Checker}'s violations, and exits with 1 if there is one. Its
- * arguments are the files with the histories of the script and of each client.
+ * A program that prints the pauses of writes and the {@link Checker}'s violations, and exits with 1 if there is one.
+ * Its arguments are the files with the histories of the script and of each client.
  */
 final class Report {
     private static final int VIOLATIONS_SHOWN = 20;

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The bytes of history of one prefix, by the block of revisions that has added them. A compaction drops whole blocks,
- * and has to read the revisions of one block at most. Holds one number for each block since the last compaction in which
- * the prefix was changed. Confined to the apply loop, except for {@link #bytes}.
+ * and has to read the revisions of one block at most. Holds one number for each block since the last compaction in
+ * which the prefix was changed. Confined to the apply loop, except for {@link #bytes}.
  */
 final class HistoryCounter {
     private static final long BLOCK_REVISIONS = 1 << 14;

@@ -23,12 +23,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits on the live keys under a prefix, on the bytes of those keys and their values, and on their history. Confined to
- * the apply loop, except for the public methods without parameters.
+ * Limits on the live keys under a prefix, on the bytes of those keys and their values, and on their history. Confined
+ * to the apply loop, except for the public methods without parameters.
  *
  * <p>Only the limits are stored, as {@link QuotaRows}, so snapshots and backups carry them. The usage
- * is counted when a quota is set or loaded, and follows each write and compaction. Both depend on the log alone, so all members refuse
- * the same writes.
+ * is counted when a quota is set or loaded, and follows each write and compaction. Both depend on the log alone, so all
+ * members refuse the same writes.
  */
 public final class PrefixQuotas {
     public static final int QUOTAS_MAX = 1000;

@@ -17,8 +17,8 @@ import java.io.InputStream;
 import java.util.AbstractList;
 
 /**
- * The response to {@code LeaseLeases}. It holds only the IDs, counted in a {@link ResponseShare}, and encodes them while
- * they are sent. As generated objects, a million leases would take more than 100 MB for each caller.
+ * The response to {@code LeaseLeases}. It holds only the IDs, counted in a {@link ResponseShare}, and encodes them
+ * while they are sent. As generated objects, a million leases would take more than 100 MB for each caller.
  */
 final class EncodedLeaseList implements EncodedResponse {
     static final MethodDescriptor<LeaseLeasesRequest, EncodedLeaseList> METHOD =

@@ -9,8 +9,8 @@ public final class Outcomes {
     private Outcomes() {}
 
     /**
-     * Whether the call has certainly changed nothing. After a timeout it may still be applied, and a write that finds the
-     * store full or its response too large has been.
+     * Whether the call has certainly changed nothing. After a timeout it may still be applied, and a write that finds
+     * the store full or its response too large has been.
      */
     public static boolean isRefusal(Status status) {
         return switch (status.getCode()) {

@@ -21,8 +21,8 @@ import org.junit.platform.launcher.TestPlan;
  * Shows what a test prints and logs only if it fails. JUnit loads this listener as a service, and it acts if the
  * property {@code cairn.output} is {@code failures}, as in a build with Maven. Thread-safe.
  *
- * <p>All output of the JVM goes to one file in {@code target/test-output}, so it survives a crash or a hang. Servers log
- * from threads of their own, so the output of a test is whatever was written while it ran.
+ * <p>All output of the JVM goes to one file in {@code target/test-output}, so it survives a crash or a hang. Servers
+ * log from threads of their own, so the output of a test is whatever was written while it ran.
  */
 public final class QuietOutput implements TestExecutionListener {
     private static final int SHOWN_BYTES = 64 << 10;

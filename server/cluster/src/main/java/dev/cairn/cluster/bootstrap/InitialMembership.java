@@ -100,8 +100,8 @@ final class InitialMembership {
     }
 
     /**
-     * Refuses to found a cluster with a member that already serves another one. etcd would found it, and its new members
-     * would serve an empty store as soon as they are a quorum.
+     * Refuses to found a cluster with a member that already serves another one. etcd would found it, and its new
+     * members would serve an empty store as soon as they are a quorum.
      */
     private static void refuseSecondCluster(PeerQueries.RemoteCluster running, List<String> listed)
             throws StartException {

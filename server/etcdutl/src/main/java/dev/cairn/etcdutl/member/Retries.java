@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Repeats attempts on one endpoint after the other while they fail for a reason that can pass. Confined to the main thread.
+ * Repeats attempts on one endpoint after the other while they fail for a reason that can pass. Confined to the main
+ * thread.
  */
 final class Retries {
     /** etcd gives the code UNKNOWN to overload, to too few started members and to failed forwarding. */

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The outcome usually comes at once on the calling thread. In two cases it comes later, on the executor of the
  * credentials. First, a token may have been created by an entry that this member has yet to apply; the call then waits
- * until the member has caught up, and fails with INVALID_AUTH_TOKEN if the token is still unknown. Second, a check that depends on the keys
- * attached to a lease waits until they are known after a start.
+ * until the member has caught up, and fails with INVALID_AUTH_TOKEN if the token is still unknown. Second, a check that
+ * depends on the keys attached to a lease waits until they are known after a start.
  */
 public final class Access {
     private static final Logger LOG = LoggerFactory.getLogger(Access.class);
@@ -192,8 +192,8 @@ public final class Access {
     }
 
     /**
-     * A token is issued after its entry is committed, so a linearizable read decides whether it is valid. Waiting for the
-     * entry itself would hold the tokens of the cluster before a restore until the timeout. A client with a shorter
+     * A token is issued after its entry is committed, so a linearizable read decides whether it is valid. Waiting for
+     * the entry itself would hold the tokens of the cluster before a restore until the timeout. A client with a shorter
      * deadline would then never learn that it must log in again.
      */
     private void awaitToken(Credentials caller, String token, Completion<AuthInfo> then) {

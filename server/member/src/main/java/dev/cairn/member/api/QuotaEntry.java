@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of quotas in the log: an {@code InternalRaftRequest} with a field that etcd's definition lacks. A server that
- * does not know the field would stop at such an entry, so the leader sends it a snapshot instead. Stateless.
+ * A change of quotas in the log: an {@code InternalRaftRequest} with a field that etcd's definition lacks. A server
+ * that does not know the field would stop at such an entry, so the leader sends it a snapshot instead. Stateless.
  *
  * <pre>
  * 30000   a PrefixQuota without a margin and a limit on history; these fields have no effect here

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Disarms this member's own NOSPACE alarm, through the log, when there is space again. etcd leaves that to the operator.
- * Confined to the thread that runs the duty.
+ * Disarms this member's own NOSPACE alarm, through the log, when there is space again. etcd leaves that to the
+ * operator. Confined to the thread that runs the duty.
  *
  * <p><b>Conditions.</b> The store was seen at or above the low-water mark, which is nine tenths of the quota, or had no
  * room for a request; the alarm is active; and the store has stayed below the mark for five seconds. The distance

@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link SupervisorMachine} for a member with {@code --auto-join} that belongs to no cluster: it is empty,
  * or its files are those of a removed member. It also has the rows of the {@link CopyCheck}. Stateless.
  *
- * <p>Each second, a Seeking member makes a {@link Survey}. If the verdict is ASK, it then sends the round of requests that
- * a repair sends ({@link Repair}), marked as those of a member that joins.
+ * <p>Each second, a Seeking member makes a {@link Survey}. If the verdict is ASK, it then sends the round of requests
+ * that a repair sends ({@link Repair}), marked as those of a member that joins.
  *
  * <pre>
  * state     event           condition                                 next state

@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * The reasons why a repair or a join cannot go on. Each has a sentence for the operator, and members also send each other that
- * sentence in place of a code. Members of other builds recognize {@link #NO_QUORUM} by its sentence, so that sentence
- * must not change.
+ * The reasons why a repair or a join cannot go on. Each has a sentence for the operator, and members also send each
+ * other that sentence in place of a code. Members of other builds recognize {@link #NO_QUORUM} by its sentence, so that
+ * sentence must not change.
  */
 public enum Obstacle {
     // Obstacles that the requesting member finds.

@@ -4,7 +4,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs why a repair or a join waits. A new reason is logged at once, and an unchanged one once a minute. One thread reports. */
+/**
+ * Logs why a repair or a join waits. A new reason is logged at once, and an unchanged one once a minute. One thread
+ * reports.
+ */
 final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
     private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -23,7 +23,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of requests in which a member asks its peers to replace it, or to add it. Touches no file. Confined to one thread.
+ * One round of requests in which a member asks its peers to replace it, or to add it. Touches no file. Confined to one
+ * thread.
  *
  * <p>The round has one phase for each {@link Mode}. It sends CHECK to all peers, COMPARE to one of them, and then
  * REPLACE to that one. It goes on to the next phase only if every connected voter would grant the request and has a

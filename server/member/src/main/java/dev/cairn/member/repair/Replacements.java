@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The side of a repair that a healthy peer runs: it removes the requesting member, disarms its alarms, and adds a
- * learner in its place. For a member that joins, it only adds the learner. This class refuses the requests that it can judge without a quorum, and runs a
- * {@link ReplacementMachine} for each of the others.
+ * learner in its place. For a member that joins, it only adds the learner. This class refuses the requests that it can
+ * judge without a quorum, and runs a {@link ReplacementMachine} for each of the others.
  *
  * <p>Thread-safe; never blocks. It serves one REPLACE request at a time, and tells other senders to wait. Dry runs are
  * not limited.

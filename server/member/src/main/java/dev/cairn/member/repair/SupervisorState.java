@@ -84,8 +84,8 @@ sealed interface SupervisorState {
             @Nullable Long disagreementNanos) implements SupervisorState {}
 
     /**
-     * The member has {@code --auto-join}, and an operator has removed it while it served, or has put back an old copy of
-     * its files. The process stays, because a service manager would restart it, and it might then join or serve.
+     * The member has {@code --auto-join}, and an operator has removed it while it served, or has put back an old copy
+     * of its files. The process stays, because a service manager would restart it, and it might then join or serve.
      */
     record Retired() implements SupervisorState {}
 

@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets any number of callers share one piece of asynchronous work: while it runs, and for a pause after it, they all get
- * its result. Thread-safe; never blocks.
+ * Lets any number of callers share one piece of asynchronous work: while it runs, and for a pause after it, they all
+ * get its result. Thread-safe; never blocks.
  */
 public final class SharedResult<T> {
     private final Supplier<? extends CompletionStage<T>> work;

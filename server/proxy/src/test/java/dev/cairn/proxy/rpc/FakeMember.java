@@ -63,7 +63,10 @@ final class FakeMember implements AutoCloseable {
         return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 
-    /** @param revision of the response to each range, which has the request's key and a value as long as the request's limit */
+    /**
+     * @param revision of the response to each range, which has the request's key and a value as long as the request's
+     * limit
+     */
     FakeMember(LongSupplier revision) throws IOException {
         server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
                 .intercept(new ServerInterceptor() {

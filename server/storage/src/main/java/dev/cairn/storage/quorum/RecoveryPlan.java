@@ -17,7 +17,9 @@ import java.util.stream.Collectors;
  * it has served: it may have been emptied.
  */
 public record RecoveryPlan(Survivor chosen, List<Survivor> survivors) {
-    /** @throws StartException when the directories are of different clusters, contradict each other, or none is usable */
+    /**
+     * @throws StartException when the directories are of different clusters, contradict each other, or none is usable
+     */
     public static RecoveryPlan of(List<Survivor> survivors) throws StartException {
         List<Survivor> identified =
                 survivors.stream().filter(each -> each.log() != null).toList();

@@ -32,8 +32,8 @@ public final class Distribution {
     }
 
     /**
-     * Interpolates in the bucket that holds the quantile, as Prometheus does. Values beyond the last bound count as that
-     * bound. 0 without values.
+     * Interpolates in the bucket that holds the quantile, as Prometheus does. Values beyond the last bound count as
+     * that bound. 0 without values.
      *
      * @param share above 0, and at most 1
      */

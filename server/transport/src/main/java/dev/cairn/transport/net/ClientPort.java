@@ -378,8 +378,8 @@ public final class ClientPort {
     /**
      * Stops the port.
      *
-     * @param afterGoAway ends the calls that would not end by themselves. Their clients have been told to leave by then,
-     *     so they do not log in here once more, for a token that the next server may not know.
+     * @param afterGoAway ends the calls that would not end by themselves. Their clients have been told to leave by
+     *     then, so they do not log in here once more, for a token that the next server may not know.
      * @param beforeCut runs if calls are still in flight after the grace period; the responses that it causes are still
      *     sent
      * @param reading how much longer clients may take to read responses
