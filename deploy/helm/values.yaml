@@ -36,8 +36,8 @@ auth:
       existingSecret: ""
       filename: jwt-token.pem
     signMethod: RS256
-    # The lifetime of JWTs. For simple tokens, set ETCD_AUTH_TOKEN_TTL in extraEnvVars.
-    ttl: 10m
+    # The lifetime of tokens. The default is 10m for JWTs, and 5m since their last use for simple tokens.
+    # ttl: 10m
   client:
     # TLS on the client port. The certificate comes from existingSecret, or else from certManager.
     secureTransport: false

@@ -112,6 +112,10 @@ class ExamplesTest(unittest.TestCase):
         for name, state in ("minimal", "new"), ("secrets", "existing"):
             self.assertEqual(example(name)["ConfigMap/r-etcd-members"]["data"]["ETCD_INITIAL_CLUSTER_STATE"], state)
 
+    def test_the_lifetime_of_tokens_applies_without_a_key(self):
+        server = containers(pods(render(PASSWORD, "--set=auth.token.ttl=1h30m"))["StatefulSet"])[0]
+        self.assertEqual(variables(server)["ETCD_AUTH_TOKEN_TTL"], "5400")
+
     def test_selectors_match_only_members(self):
         objects = example("operators")
         selectors = [

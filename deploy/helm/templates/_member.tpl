@@ -25,7 +25,9 @@ ETCD_INITIAL_ROOT_PASSWORD_FILE: /etc/etcd/root/password
 {{- end }}
 {{- if $secrets.token }}
 {{- $key := printf "priv-key=/etc/etcd/token/%s" $auth.token.privateKey.filename }}
-ETCD_AUTH_TOKEN: jwt,{{ $key }},sign-method={{ $auth.token.signMethod }},ttl={{ $auth.token.ttl }}
+ETCD_AUTH_TOKEN: jwt,{{ $key }},sign-method={{ $auth.token.signMethod }},ttl={{ $auth.token.ttl | default "10m" }}
+{{- else if $auth.token.ttl }}
+ETCD_AUTH_TOKEN_TTL: {{ include "etcd.seconds" $auth.token.ttl }}
 {{- end }}
 
 {{- if $secrets.client }}

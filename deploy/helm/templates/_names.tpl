@@ -112,3 +112,8 @@ annotations: {{- . | nindent 2 }}
 {{- $job := printf "%s/%s" .Release.Namespace (include "etcd.fullname" .) }}
 {{- .Values.metrics.job | default (contains "etcd" $job | ternary $job (print $job "-etcd")) }}
 {{- end }}
+
+{{/* The whole seconds of a duration such as 1m30s. */}}
+{{- define "etcd.seconds" -}}
+{{ toDate "2006Z07" "1970Z" | mustDateModify . | unixEpoch }}
+{{- end }}

@@ -64,6 +64,19 @@ persistentVolumeClaimRetentionPolicy.whenDeleted would have no effect without pe
 extraVolumes has a volume named data, which is the name of the member's own
 {{- end }}
 {{- end }}
+{{- $volumes := list "data" }}
+{{- $own := include "etcd.secrets" . | fromYaml | include "etcd.volumes" | fromYamlArray }}
+{{- range concat $own (.Values.extraVolumes | default list) }}{{ $volumes = append $volumes (tpl (toString .name) $) }}{{ end }}
+{{- range .Values.extraVolumeMounts }}
+{{- if not (has (tpl (toString .name) $) $volumes) }}
+extraVolumeMounts has {{ .name }}, which is no volume in extraVolumes
+{{- end }}
+{{- end }}
+{{- with .Values.metrics.podMonitor }}
+{{- if and .enabled (gt (include "etcd.seconds" .scrapeTimeout | int) (include "etcd.seconds" .interval | int)) }}
+metrics.podMonitor.scrapeTimeout is longer than its interval, so Prometheus would not scrape; set both
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- /* The bytes of a quantity such as 512Mi. */}}
