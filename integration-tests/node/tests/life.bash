@@ -104,7 +104,8 @@ check_health() {
     local now
     now=$(revision)
     has_no_restarts
-    within 180 is_doctor_green
+    # The doctor remembers an incident for a minute, so a longer wait would hide a false alarm.
+    within 30 is_doctor_green
     within 120 verify_backups "$now"
 }
 

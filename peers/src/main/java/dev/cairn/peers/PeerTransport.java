@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +37,9 @@ public final class PeerTransport implements AutoCloseable {
      */
     static final int REMOTES_MAX = 64;
 
+    /** A removed member, also one of etcd, keeps calling until it has stopped, which takes it a few seconds at most. */
+    private static final long DEPARTURE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final PeerConfig config;
     private final PeerNetwork network;
     private final RaftHost host;
@@ -52,6 +56,8 @@ public final class PeerTransport implements AutoCloseable {
 
     /** Members that the local log does not contain yet, by ID. One of them may be the leader. */
     private final Map<Long, Pipeline> remotes = new ConcurrentHashMap<>();
+
+    private volatile long departureEndNanos = System.nanoTime();
 
     @GuardedBy("lock")
     private boolean closed;
@@ -156,9 +162,15 @@ public final class PeerTransport implements AutoCloseable {
             remote.stop();
         }
         if (removed != null) {
+            departureEndNanos = System.nanoTime() + DEPARTURE_NANOS;
             removed.stop();
             log("removed remote peer", id, List.of());
         }
+    }
+
+    /** Whether a peer was removed so recently that its calls are expected. */
+    boolean isPeerDeparting() {
+        return departureEndNanos - System.nanoTime() > 0;
     }
 
     /**

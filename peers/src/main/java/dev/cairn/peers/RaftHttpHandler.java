@@ -244,7 +244,9 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             return;
         }
         if (host.isRemoved(from)) {
-            ThreadOwner.report(Incident.CALL_FROM_REMOVED_MEMBER, "peer " + Long.toHexString(from));
+            if (!transport.isPeerDeparting()) {
+                ThreadOwner.report(Incident.CALL_FROM_REMOVED_MEMBER, "peer " + Long.toHexString(from));
+            }
             LOG.atWarn()
                     .setMessage("rejected stream from remote peer because it was removed")
                     .addKeyValue("local-member-id", Long.toHexString(config.localId()))

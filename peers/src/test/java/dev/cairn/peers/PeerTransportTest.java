@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.incident.Incident;
+import dev.cairn.incident.RecentIncidents;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
@@ -297,6 +299,22 @@ class PeerTransportTest {
 
             awaiting().until(() -> a.toldRemoved.get() == B);
             assertThat(a.isActive(B)).isFalse();
+            assertThat(b.threads.incidents().counts(System.nanoTime()))
+                    .extracting(RecentIncidents.Count::incident)
+                    .containsExactly(Incident.CALL_FROM_REMOVED_MEMBER);
+        }
+    }
+
+    @Test
+    void shouldCountNoIncidentWhileAMemberLearnsOfItsRemoval() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B)) {
+            connect(a, b);
+            b.transport.removePeer(A);
+            b.removedMembers.add(A);
+
+            awaiting().until(() -> a.toldRemoved.get() == B);
+            assertThat(b.threads.incidents().counts(System.nanoTime())).isEmpty();
         }
     }
 

@@ -3,6 +3,7 @@ package dev.cairn.peers;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.testing.Ports;
+import dev.cairn.threads.ThreadOwner;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -39,6 +40,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -95,7 +97,9 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
 
     final PeerTransport transport;
     final long id;
-    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
+    final ThreadOwner threads = new ThreadOwner();
+    private final ThreadFactory loopThreads = task -> threads.newThread("test-loop", task);
+    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, loopThreads, NioIoHandler.newFactory());
     private final ExecutorService blocking = Executors.newSingleThreadExecutor();
     private final Channel listening;
 
