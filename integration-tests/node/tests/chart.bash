@@ -26,7 +26,8 @@ test_release() {
     say 'a rollback removes the members that an upgrade has added'
     follow 'Grow and shrink.1'
     within 120 has_voters 5
-    helm rollback "$RELEASE" --wait
+    # Without a number, Helm would choose revision 3, which the hook has refused.
+    helm rollback "$RELEASE" 2 --wait
     has_voters 3
 
     say 'two of three volumes are lost'
