@@ -53,11 +53,6 @@ record CopyCheck(DirectoryIds own, List<String> peerUrls) {
         return isSoleVoter && !listed.isEmpty() ? new CopyCheck(own, listed) : null;
     }
 
-    /** Whether this is the check for a directory with these IDs. */
-    boolean isFor(@Nullable DirectoryIds ids) {
-        return own.toString().equals(String.valueOf(ids));
-    }
-
     /** Why the member must not start, given the answers by URL; null if it may. */
     @Nullable
     Refusal refusal(Map<String, Presence> answers) {

@@ -164,8 +164,12 @@ public final class Repair {
 
     private void decide() {
         // The order of the kinds prefers WAIT to REMOVED, because the peer that says REMOVED may not know that a repair
-        // has removed this member.
+        // has removed this member. But a peer without a quorum then counts as silent: it may be removed too, and the
+        // two
+        // would wait for each other.
+        boolean isRejected = answers.values().stream().anyMatch(answer -> answer.kind() == Kind.REMOVED);
         ReplaceResponse best = answers.values().stream()
+                .filter(answer -> !isRejected || !answer.refusal().lacksQuorum())
                 .min(Comparator.comparing(ReplaceResponse::kind))
                 .orElse(null);
         // A peer of an earlier release does not know dry runs, but may grant the request itself. Only a stopped member

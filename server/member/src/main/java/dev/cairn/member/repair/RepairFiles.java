@@ -91,6 +91,18 @@ public class RepairFiles {
         return DirectoryIdFile.storedIds(wal);
     }
 
+    /**
+     * What tells one volume from another. It leaves out the IDs of peers, which a member still records while it stops.
+     *
+     * @param directoryId 0 if the directory has none
+     */
+    record Volume(boolean isBlank, long directoryId) {}
+
+    Volume volume() throws IOException {
+        DirectoryIds ids = storedIds();
+        return new Volume(isBlank(), ids == null ? 0 : ids.directory());
+    }
+
     boolean isEmpty() throws IOException {
         return !WalDirectory.exists(wal) && list(member.resolve("lmdb")).isEmpty();
     }

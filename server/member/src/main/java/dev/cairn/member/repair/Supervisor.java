@@ -132,6 +132,9 @@ public final class Supervisor implements Duty {
     private @Nullable Run run;
     private @Nullable Pause pause;
 
+    /** The volume on whose files the machine has last decided. */
+    private RepairFiles.@Nullable Volume examined;
+
     /** When the running member was first seen to be removed; null if it was not. */
     private @Nullable Long removalNanos;
 
@@ -240,26 +243,25 @@ public final class Supervisor implements Duty {
 
     private @Nullable SupervisorEvent observe(long nowNanos) throws IOException {
         if (state instanceof Closed) {
-            journal.load();
-            RepairRecord record = journal.record();
-            return new Loaded(
-                    record.step(), config.autoJoin() ? CopyCheck.of(config, record, files.storedIds()) : null);
+            return load();
         }
         if (state instanceof Running) {
             return observe(Objects.requireNonNull(run), nowNanos);
         }
-        return hasVolumeChanged() ? new VolumeChanged() : rounds.advance(nowNanos);
+        if (state instanceof Retired || isOver()) {
+            return null;
+        }
+        return files.volume().equals(examined) ? rounds.advance(nowNanos) : new VolumeChanged();
     }
 
-    private boolean hasVolumeChanged() throws IOException {
-        if (state instanceof Stopped stopped) {
-            return !files.servedIds().equals(stopped.request().directoryIds());
+    private Loaded load() throws IOException {
+        journal.load();
+        RepairRecord record = journal.record();
+        if (!config.autoJoin()) {
+            return new Loaded(record.step(), null);
         }
-        if (state instanceof Checking checking) {
-            return !checking.check().isFor(files.storedIds());
-        }
-        return state instanceof Seeking seeking
-                && (files.isBlank() != seeking.isBlank() || !files.servedIds().equals(seeking.directoryIds()));
+        examined = files.volume();
+        return new Loaded(record.step(), CopyCheck.of(config, record, files.storedIds()));
     }
 
     private @Nullable SupervisorEvent observe(Run member, long nowNanos) throws IOException {
@@ -288,12 +290,16 @@ public final class Supervisor implements Duty {
             throws IOException {
         // Examine the files only if a repair is possible. After any other fault, the disk is not touched again.
         boolean examines = config.autoRepair() && fault != Fault.OTHER;
-        String ids = examines ? files.servedIds() : "";
-        boolean blank = examines && files.isBlank();
-        return new Failed(
-                fault,
-                failure,
-                new Directory(journal.record(), ids, blank, used, members, examines ? files.moveRefusal() : null));
+        Directory directory = examines
+                ? examine(used, members, files.moveRefusal())
+                : new Directory(journal.record(), "", false, used, members, null);
+        return new Failed(fault, failure, directory);
+    }
+
+    private Directory examine(boolean used, List<Member> members, @Nullable Refusal unfit) throws IOException {
+        RepairFiles.Volume volume = files.volume();
+        examined = volume;
+        return new Directory(journal.record(), files.servedIds(), volume.isBlank(), used, members, unfit);
     }
 
     private Repair.Transport transport() {
@@ -349,20 +355,28 @@ public final class Supervisor implements Duty {
     private Approved approved(Run member) throws IOException {
         Refusal unfit = files.stopRefusal(member.snapshotBytes().getAsLong());
         List<Member> members = member.cluster().view().members();
-        return new Approved(new Directory(journal.record(), files.servedIds(), false, member.used(), members, unfit));
+        return new Approved(examine(member.used(), members, unfit));
     }
 
     private void handle(SupervisorEvent event, long nowNanos) throws IOException, StartException, InterruptedException {
         SupervisorMachine.Transition transition = machine.step(state, event, nowNanos);
         state = transition.next();
         // Before the actions, so that a member that has decided to found never reports that it is empty.
-        if (!isEmptyAndSeeking()) {
-            boolean waits = state instanceof Stopped || isUnattached();
-            presence = waits ? Presence.stopped(EtcdUrl.texts(config.initialAdvertisePeerUrls())) : null;
+        if (!isEmptyAndSeeking() && !waitsAsFormerMember()) {
+            presence = null;
         }
         for (SupervisorAction action : transition.actions()) {
             perform(action, nowNanos);
         }
+        // After the actions, because the directory IDs are complete only when the member has stopped.
+        if (waitsAsFormerMember()) {
+            List<String> urls = EtcdUrl.texts(config.initialAdvertisePeerUrls());
+            presence = Presence.stopped(urls, Objects.toString(files.storedIds(), ""));
+        }
+    }
+
+    private boolean waitsAsFormerMember() {
+        return state instanceof Stopped || (isUnattached() && !isEmptyAndSeeking());
     }
 
     private void perform(SupervisorAction action, long nowNanos)

@@ -258,7 +258,7 @@ final class SupervisorMachine {
         }
         CopyCheck check = loaded.check();
         return settings.joins() && check != null
-                ? to(new Checking(check, nowNanos, closed.damage()), Do.STOP, new Check(check))
+                ? to(new Checking(nowNanos, closed.damage()), Do.STOP, new Check(check))
                 : to(new Starting(closed.damage()), Do.START);
     }
 

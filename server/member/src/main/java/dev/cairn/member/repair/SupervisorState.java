@@ -31,8 +31,7 @@ sealed interface SupervisorState {
     record Closed(@Nullable String damage) implements SupervisorState {}
 
     /** The member has {@code --auto-join}, and its {@link CopyCheck} has not passed yet. Its directory is locked. */
-    record Checking(
-            CopyCheck check, long sinceNanos, @Nullable String damage) implements SupervisorState {}
+    record Checking(long sinceNanos, @Nullable String damage) implements SupervisorState {}
 
     /** The log and the store are being opened. */
     record Starting(@Nullable String damage) implements SupervisorState {}

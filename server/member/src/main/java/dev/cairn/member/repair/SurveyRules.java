@@ -69,7 +69,10 @@ final class SurveyRules {
         }
         List<Presence> led = running.stream().filter(Presence::hasLeader).toList();
         List<Presence> witnesses = led.isEmpty() ? running : led;
-        Presence witness = witnesses.get(0);
+        Presence witness = witnesses.stream()
+                .filter(peer -> !peer.members().isEmpty())
+                .findFirst()
+                .orElse(witnesses.get(0));
         long clusterId = witness.clusterId();
         if (witnesses.stream().anyMatch(other -> other.clusterId() != clusterId)) {
             return postpone(Obstacle.SEVERAL_CLUSTERS.with());
@@ -139,16 +142,23 @@ final class SurveyRules {
         List<Presence> cluster = running.stream()
                 .filter(presence -> presence.clusterId() == witness.clusterId())
                 .toList();
-        boolean allAnswer =
-                peers(cluster).map(this::answerOf).allMatch(answer -> answer != null && answer.kind() != Kind.STOPPED);
+        boolean allAnswer = peers(cluster)
+                .map(this::answerOf)
+                .allMatch(answer ->
+                        answer != null && !(answer.kind() == Kind.STOPPED && mayKnowDirectory(answer, own.id())));
         return allAnswer && cluster.stream().allMatch(presence -> awaits(presence, own.id())) ? own : null;
     }
 
-    /** Whether the peer expects this member, and has never heard from it. */
+    /** Whether the peer has never heard from this member, and expects it unless its own log is still empty. */
     private static boolean awaits(Presence peer, long memberId) {
+        boolean expects = peer.members().stream().anyMatch(member -> member.id() == memberId && !member.published());
+        return !mayKnowDirectory(peer, memberId) && (expects || peer.members().isEmpty());
+    }
+
+    /** A stopped peer reports no members, so only its directory IDs can show that it has not met this one. */
+    private static boolean mayKnowDirectory(Presence peer, long memberId) {
         DirectoryIds known = DirectoryIds.parse(peer.directoryIds());
-        return (known == null || !known.knows(memberId))
-                && peer.members().stream().anyMatch(member -> member.id() == memberId && !member.published());
+        return known == null ? peer.kind() == Kind.STOPPED : known.knows(memberId);
     }
 
     /** The listed members and those that these peers have reported, except for this member. */

@@ -77,7 +77,7 @@ class SupervisorMachineTest {
             states.add(new Removed(request));
         }
         states.addAll(List.of(new Seeking(false, true, "", 0, null), new Seeking(true, false, IDS, 0, 0L)));
-        states.addAll(List.of(new Checking(CHECK, 0, null), new Checking(CHECK, -2 * LATE, null)));
+        states.addAll(List.of(new Checking(0, null), new Checking(-2 * LATE, null)));
         states.addAll(List.of(new Retired(), new SettingAside(), new Ended(null)));
         return states;
     }

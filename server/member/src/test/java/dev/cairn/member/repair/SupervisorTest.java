@@ -467,8 +467,30 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Test
+    void shouldRememberItsDamageIfItRecordsAPeerWhileItStops() throws Exception {
+        startFailure = null;
+        Supervisor supervisor = run(process(), 3);
+        Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
+        run(supervisor, 1);
+        Files.writeString(directory.resolve("log/directory-ids"), "served true\ndirectories 3=c,1=a,0=a,2=b\n");
+
+        run(supervisor, 30);
+        assertReplaced();
+    }
+
+    @Test
+    void shouldAcceptItsRemovalAlthoughAnotherPeerHasNoQuorum() throws Exception {
+        fake.cluster.remove(3, ByteString.EMPTY);
+        secondPeer = ReplaceResponse.of(ReplaceResponse.Kind.WAIT, Obstacle.NO_QUORUM.with("the peer has no leader"));
+
+        assertThat(run(process(), 30).isOver()).isTrue();
+        assertThat(directory.resolve("log/0.wal")).hasContent("old");
+    }
+
+    @Test
     void shouldStopAskingWhenAVolumeIsMountedOverAnEmptyDirectory() throws Exception {
         writeFiles("new", false);
+        Files.writeString(directory.resolve("log/directory-ids"), "served false\ndirectories 3=e\n");
         startFailure = new EmptiedDirectoryException(fake.cluster.view().members());
         fake.quorum = false;
         Supervisor supervisor = run(process(), 30);

@@ -66,7 +66,7 @@ class SurveyTest {
         assertWaits(plan, Obstacle.PEER_IS_SILENT);
         answer(3, Presence.empty(plan(2, 3)));
         assertWaits(plan, Obstacle.ANSWERED_BY_OTHER);
-        answer(3, Presence.stopped(urls(3)));
+        answer(3, Presence.stopped(urls(3), ""));
         assertWaits(plan, Obstacle.PEER_HAS_DATA);
         answer(3, Presence.empty(plan(3, 3, "--initial-cluster-state=existing")));
         assertWaits(plan, Obstacle.PEER_FOUNDS_NO_CLUSTER);
@@ -119,6 +119,25 @@ class SurveyTest {
         answer(2, new Presence(Presence.Kind.RUNS, urls(9), OTHER_CLUSTER, List.of(member(9)), "", true));
 
         assertWaits(plan(1, 2), Obstacle.ANSWERED_BY_OTHER);
+    }
+
+    @Test
+    void shouldFoundLateBesidePeersThatReportNoMembersAndHaveNotMetIt() throws Exception {
+        FoundingPlan plan = plan(1, 3);
+        String hasMet = "2=b," + Long.toHexString(plan.self().id()) + "=a";
+        runs(3, plan.clusterId(), plan.members(), "3=c", false);
+
+        runs(2, plan.clusterId(), List.of(), "2=b", false);
+        assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        runs(2, plan.clusterId(), List.of(), hasMet, false);
+        assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
+
+        answer(2, Presence.stopped(urls(2), "2=b"));
+        assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        for (String ids : List.of(hasMet, "")) {
+            answer(2, Presence.stopped(urls(2), ids));
+            assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
+        }
     }
 
     @Test
