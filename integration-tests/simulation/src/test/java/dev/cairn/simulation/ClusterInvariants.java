@@ -1,6 +1,7 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.IdSet;
@@ -51,6 +52,9 @@ final class ClusterInvariants {
     private final Set<Long> removed = new HashSet<>();
     private final LongSupplier now;
     private long knownCommit;
+
+    private List<Member> voters = List.of();
+    private long votersIndex;
     private int readPastReplaced;
 
     ClusterInvariants(LongSupplier now) {
@@ -200,8 +204,17 @@ final class ClusterInvariants {
     }
 
     /** Called when a member has applied an entry, with the members after it. */
-    void sees(Cluster.View view) {
+    void sees(long index, Cluster.View view) {
         removed.addAll(view.removed());
+        if (index > votersIndex) {
+            votersIndex = index;
+            voters = view.voters();
+        }
+    }
+
+    /** The voters after the last entry that any member has applied, whether that member still runs or not. */
+    List<Member> voters() {
+        return voters;
     }
 
     /** Whether any member has applied the removal of this one. */

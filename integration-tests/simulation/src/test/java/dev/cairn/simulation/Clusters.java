@@ -84,9 +84,9 @@ final class Clusters {
     }
 
     /** Called when a member has applied an entry. */
-    void applied(SimProcess process) {
+    void applied(SimProcess process, long index) {
         long clusterId = process.cluster.identity().clusterId();
-        invariants(clusterId).sees(process.cluster.view());
+        invariants(clusterId).sees(index, process.cluster.view());
         if (unrelated.contains(clusterId) && process.cluster.view().members().size() > 1) {
             throw new AssertionError("the unrelated cluster has added a member: "
                     + process.cluster.view().members());

@@ -145,13 +145,18 @@ final class JoinFaults implements MembershipFaults {
         if (set.machines().size() == 1 && before.get(0).isWhole() && !plan.beyondQuorum()) {
             oldCopy = before.get(0).volume().copy();
         }
+        int of = round;
         set.resize(size, () -> {
-            if (!world.calm().getAsBoolean() && random.nextBoolean()) {
+            // A trim may outlast the faults.
+            if (of != round) {
+                return;
+            }
+            if (random.nextBoolean()) {
                 // One process reads the new list, while the others keep the old one.
                 any(set.listed()).crashFor(random.nextLong(2 * SECOND));
             }
             // The dangerous moment: the new machines do not find those that have the data.
-            if (plan.staleNames() && !world.calm().getAsBoolean() && random.nextBoolean()) {
+            if (plan.staleNames() && random.nextBoolean()) {
                 before.forEach(this::mislead);
             }
             later(2 * SECOND + random.nextLong(10 * SECOND), this::resize);
@@ -211,7 +216,9 @@ final class JoinFaults implements MembershipFaults {
             // Without any data, the members would be right to found a new cluster.
             return set.listed().stream().limit(set.staying()).anyMatch(other -> other != victim && other.isWhole());
         }
-        List<Member> voters = newestVoters();
+        // The members that run may all be out of date: one that was removed while it was down still counts itself.
+        List<Member> voters =
+                world.clusters().hasServed() ? world.clusters().serving().voters() : newestVoters();
         long lost = voters.stream()
                 .filter(voter -> lostIds.contains(voter.id()) || voter.id() == victim.id())
                 .count();
@@ -231,7 +238,7 @@ final class JoinFaults implements MembershipFaults {
     @Override
     public boolean isWhole() {
         SimProcess leader = simulation.anyLeader();
-        if (set.isChanging() || leader == null) {
+        if (!set.isSettled() || leader == null) {
             return false;
         }
         List<Long> listed = set.listed().stream().map(SimMember::id).sorted().toList();

@@ -21,7 +21,10 @@ final class Operator {
         RESTART_WITH_NEW_LIST,
         /** A member that is not listed was added after the last trim. */
         TRIM,
-        /** A member has founded a cluster that never had a quorum, and the others have founded another one. */
+        /**
+         * A member belongs to a cluster that never had a quorum. The others have founded another one, or all that had
+         * its first entries are gone.
+         */
         DELETE_VOLUME,
         /** A member has recognized that its volume is a copy from before the cluster grew. */
         DELETE_COPY,
@@ -59,12 +62,17 @@ final class Operator {
         return world.clusters().isSuperseded(process.cluster.identity().clusterId());
     }
 
+    private boolean hasLostAllFounders() {
+        SimProcess newest = newestProcess();
+        return !world.clusters().hasServed() && newest != null && newest.apply.appliedIndex() == 0;
+    }
+
     /** Applies the remedies that fit. */
     void act() {
         for (SimMember machine : set.listed()) {
             SimProcess process = machine.process();
             SimSupervision supervision = machine.supervision();
-            if (process != null && isSuperseded(process)) {
+            if (process != null && (isSuperseded(process) || hasLostAllFounders())) {
                 apply(Remedy.DELETE_VOLUME, () -> machine.volume().replace(true));
             } else if (supervision != null && supervision.isRetired()) {
                 apply(Remedy.RESTART_REMOVED, () -> machine.crashFor(0));

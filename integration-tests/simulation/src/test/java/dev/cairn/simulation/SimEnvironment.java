@@ -191,7 +191,7 @@ final class SimEnvironment implements MemberEnvironment {
             process.checks.applied(index, term);
             process.services.applied();
             if (world.losses() != null) {
-                world.clusters().applied(process);
+                world.clusters().applied(process, index);
                 if (world.checked()) {
                     checkLearners();
                 }

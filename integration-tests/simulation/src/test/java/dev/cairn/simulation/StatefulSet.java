@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class StatefulSet {
     private static final long TRIM_STEP_NANOS = 300_000_000;
 
+    /** How long the request of a machine may still take effect after that machine has stopped. */
+    private static final long LATE_REQUEST_NANOS = 10_000_000_000L;
+
     private final Simulation simulation;
     private final World world;
     private final SimScheduler scheduler;
@@ -40,6 +43,7 @@ final class StatefulSet {
     private @Nullable SimTrim trimming;
 
     private int changes;
+    private long settledNanos;
 
     StatefulSet(Simulation simulation, World world, Joins plan) {
         this.simulation = simulation;
@@ -74,6 +78,11 @@ final class StatefulSet {
 
     boolean isChanging() {
         return changing;
+    }
+
+    /** Whether no change is under way, and no surplus machine can still be added. */
+    boolean isSettled() {
+        return !changing && scheduler.now() >= settledNanos;
     }
 
     List<SimMember> machines() {
@@ -162,6 +171,9 @@ final class StatefulSet {
                 scheduler.after(nanos, "machine", i < size ? machine::reinstate : machine::retire);
                 longest = Math.max(longest, nanos);
             }
+        }
+        if (size < before) {
+            settledNanos = scheduler.now() + longest + LATE_REQUEST_NANOS;
         }
         return longest;
     }
