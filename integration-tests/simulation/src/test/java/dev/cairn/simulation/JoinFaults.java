@@ -253,15 +253,26 @@ final class JoinFaults implements MembershipFaults {
     /**
      * A voter is gone if its volume is lost. It is also gone if it has learnt of its removal, and the only other voter
      * has crashed before it could acknowledge that. An acknowledged removal that is forgotten is no excuse.
+     *
+     * <p>After the loss of a voter, a founder that has never run does not count either. It has no data, and starts only
+     * if all its peers can confirm that it has never voted.
      */
     @Override
     public boolean isBeyondQuorum() {
         List<Member> voters = newestVoters();
+        boolean hasLostVoter = voters.stream().anyMatch(voter -> lostIds.contains(voter.id()));
         long kept = voters.stream()
+                .filter(voter -> !hasLostVoter || hasRun(voter))
                 .map(Member::id)
                 .filter(voter -> !lostIds.contains(voter) && !world.clusters().isHalfRemoved(voter))
                 .count();
         return !voters.isEmpty() && kept <= voters.size() / 2 && simulation.anyLeader() == null;
+    }
+
+    private boolean hasRun(Member voter) {
+        return set.machines().stream()
+                .filter(machine -> voter.peerUrls().contains(machine.url()))
+                .anyMatch(machine -> machine.volume().hasRun());
     }
 
     /** Makes the checks that are left for the end of a run. This stops the machines. */
