@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * the listed peers                                                        the member
+ * one has the URLs on record in the directory, or runs with its ID        is a clone, and never starts
  * one has published in this founding, and the directory does not know it  is an old copy, and never starts
  * anything else, if the directory has ever known a peer                   starts
  * one runs without directory IDs, as etcd does                            starts
@@ -25,14 +26,15 @@ import org.jspecify.annotations.Nullable;
  * otherwise                                                               starts
  * </pre>
  *
- * <p>The first row is a proof: a sole voter stores the directory ID of a new member before it accepts any message from
- * it. The second row lets a cluster restart after it has shrunk or was recovered, when its list may name members that
+ * <p>The second row is a proof: a sole voter stores the directory ID of a new member before it accepts any message from
+ * it. The third row lets a cluster restart after it has shrunk or was recovered, when its list may name members that
  * are gone for good.
  *
  * @param own the IDs in the data directory
  * @param peerUrls the URLs of the other listed members
+ * @param recordedUrls the URLs under which the directory has served; empty if they are not on record
  */
-record CopyCheck(DirectoryIds own, List<String> peerUrls) {
+record CopyCheck(DirectoryIds own, List<String> peerUrls, List<String> recordedUrls) {
     /**
      * Returns null if the member needs no check.
      *
@@ -50,19 +52,29 @@ record CopyCheck(DirectoryIds own, List<String> peerUrls) {
         List<String> listed = config.initialPeerUrlsOfOthers().stream()
                 .filter(url -> !advertised.contains(url))
                 .toList();
-        return isSoleVoter && !listed.isEmpty() ? new CopyCheck(own, listed) : null;
+        List<String> recorded = record.members().stream()
+                .filter(member -> member.id() == own.owner())
+                .flatMap(member -> member.peerUrls().stream())
+                .toList();
+        return isSoleVoter && !listed.isEmpty() ? new CopyCheck(own, listed, recorded) : null;
     }
 
     /** Why the member must not start, given the answers by URL; null if it may. */
     @Nullable
     Refusal refusal(Map<String, Presence> answers) {
+        if (!recordedUrls.isEmpty() && peerUrls.containsAll(recordedUrls)) {
+            return Obstacle.COPY_OF_PEER.with(String.join(",", recordedUrls));
+        }
         List<Presence> peers = peerUrls.stream()
                 .map(url -> Presence.at(url, answers))
                 .filter(Objects::nonNull)
                 .toList();
         List<Presence> running =
                 peers.stream().filter(peer -> peer.kind() == Presence.Kind.RUNS).toList();
-        for (Presence peer : running) {
+        for (Presence peer : peers) {
+            if (peer.kind() == Presence.Kind.RUNS && hasSameDirectory(peer)) {
+                return Obstacle.COPY_OF_PEER.with(String.join(",", peer.peerUrls()));
+            }
             if (hasJoinedLater(peer)) {
                 return Obstacle.OLD_COPY.with(String.join(",", peer.peerUrls()));
             }
@@ -81,6 +93,11 @@ record CopyCheck(DirectoryIds own, List<String> peerUrls) {
                 .orElse(null);
     }
 
+    private boolean hasSameDirectory(Presence peer) {
+        DirectoryIds its = DirectoryIds.parse(peer.directoryIds());
+        return its != null && its.directory() == own.directory();
+    }
+
     private boolean isForeign(Presence peer) {
         return DirectoryIds.conflict(own.toString(), peer.directoryIds());
     }
@@ -91,7 +108,8 @@ record CopyCheck(DirectoryIds own, List<String> peerUrls) {
             return false;
         }
         // A member that was removed before this one joined is unknown too, but has neither a leader nor this one's ID.
-        boolean isLater = its.knows(own.owner()) || (peer.hasLeader() && its.founding() == own.founding());
+        boolean mayBeEarlier = own.knowsAnyPeer() && !peer.hasLeader();
+        boolean isLater = its.knows(own.owner()) || (its.founding() == own.founding() && !mayBeEarlier);
         return isLater && peer.members().stream().anyMatch(member -> member.id() == its.owner() && member.published());
     }
 }

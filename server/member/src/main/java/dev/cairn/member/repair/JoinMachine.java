@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  *           Identified      the cluster has a member at its URLs      Asking, for the repair of that member
  *           VolumeChanged                                             Closed
  * Checking  Checked         the member may start                      Starting
- *           Checked         the files are an old copy                 Retired
+ *           Checked         the files are a copy                      Retired
  *           Checked         it has waited for 11 minutes              Ended
  *           Checked                                                   Checking
  *           VolumeChanged                                             Closed
@@ -102,7 +102,7 @@ final class JoinMachine {
         if (refusal == null) {
             return to(new Starting(state.damage()), Do.UNLOCK, Do.START);
         }
-        if (refusal.obstacle() == Obstacle.OLD_COPY) {
+        if (refusal.obstacle() == Obstacle.OLD_COPY || refusal.obstacle() == Obstacle.COPY_OF_PEER) {
             return to(new Retired(), new Retire(refusal));
         }
         boolean exits = nowNanos - state.sinceNanos() >= ALONE_NANOS;

@@ -40,6 +40,9 @@ public enum Obstacle {
     MAY_HAVE_GROWN("this directory has only run alone, and %s has not answered whether the cluster has grown since;"
             + " start that member, or restart this one with an --initial-cluster without it"),
     OLD_COPY("this directory is a copy from before %s joined the cluster; restart this member with an empty directory"),
+    COPY_OF_PEER(
+            "this directory is a copy of that of the listed member %s; restart this member with an empty directory."
+                    + " If it has moved from there, restart it with an --initial-cluster without that member"),
     RETIRED("this member has been removed from its cluster; if it is restarted with an --initial-cluster that names a"
             + " running member, it joins as a new one"),
 

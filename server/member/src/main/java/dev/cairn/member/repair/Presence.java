@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     answer counts only for these URLs.
  * @param clusterId for RUNS, the ID of its cluster; for EMPTY, the ID of the cluster that it would found, or 0 if it
  *     founds none
- * @param members for RUNS, the members as far as it has applied its log
+ * @param members for RUNS, the members as far as it has applied its log; for STOPPED, those that it has recorded
  * @param directoryIds for RUNS and STOPPED, the directory IDs that it knows; may be empty
  */
 public record Presence(
@@ -49,8 +49,8 @@ public record Presence(
                 Kind.EMPTY, plan.self().peerUrls(), plan.allowed() ? plan.clusterId() : 0, List.of(), "", false);
     }
 
-    static Presence stopped(List<String> peerUrls, String directoryIds) {
-        return new Presence(Kind.STOPPED, peerUrls, 0, List.of(), directoryIds, false);
+    static Presence stopped(List<String> peerUrls, List<Member> members, String directoryIds) {
+        return new Presence(Kind.STOPPED, peerUrls, 0, members, directoryIds, false);
     }
 
     /** @param advertised the URLs to report while the member has not applied the entry that adds it */

@@ -371,7 +371,7 @@ public final class Supervisor implements Duty {
         // After the actions, because the directory IDs are complete only when the member has stopped.
         if (waitsAsFormerMember()) {
             List<String> urls = EtcdUrl.texts(config.initialAdvertisePeerUrls());
-            presence = Presence.stopped(urls, Objects.toString(files.storedIds(), ""));
+            presence = Presence.stopped(urls, journal.record().members(), Objects.toString(files.storedIds(), ""));
         }
     }
 

@@ -155,7 +155,7 @@ final class SurveyRules {
         return !mayKnowDirectory(peer, memberId) && (expects || peer.members().isEmpty());
     }
 
-    /** A stopped peer reports no members, so only its directory IDs can show that it has not met this one. */
+    /** The members of a stopped peer may be outdated, so only its directory IDs show that it has not met this one. */
     private static boolean mayKnowDirectory(Presence peer, long memberId) {
         DirectoryIds known = DirectoryIds.parse(peer.directoryIds());
         return known == null ? peer.kind() == Kind.STOPPED : known.knows(memberId);

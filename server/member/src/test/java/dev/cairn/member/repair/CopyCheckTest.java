@@ -94,6 +94,31 @@ class CopyCheckTest {
     }
 
     @Test
+    void shouldRecognizeAnOldCopyWhileTheLaterMemberMakesItsOwnCheck() {
+        answers.put(url(3), empty(3));
+        for (String ids : List.of("2=b,1=a,0=a", "2=b,8=e,0=a")) {
+            answers.put(url(2), Presence.stopped(urls(2), List.of(voter(2)), ids));
+            assertThat(obstacle(ALWAYS_ALONE)).isEqualTo(Obstacle.OLD_COPY);
+        }
+    }
+
+    @Test
+    void shouldStopACloneAndNotItsOriginal() {
+        Refusal clone = Obstacle.COPY_OF_PEER.with(url(2));
+        CopyCheck ofClone = Objects.requireNonNull(check(LIST, SHRUNK, voter(1).withPeerUrls(urls(2))));
+        assertThat(ofClone.refusal(answers)).isEqualTo(clone);
+
+        runs(voter(1).withPeerUrls(urls(2)), ALWAYS_ALONE, true);
+        assertThat(Objects.requireNonNull(check(LIST, ALWAYS_ALONE)).refusal(answers))
+                .as("without a record")
+                .isEqualTo(clone);
+
+        answers.put(url(2), Presence.stopped(urls(2), List.of(voter(1)), ALWAYS_ALONE));
+        answers.put(url(3), empty(3));
+        assertThat(obstacle(ALWAYS_ALONE)).isNull();
+    }
+
+    @Test
     void shouldStartBesideMembersThatProveNothing() {
         answers.put(url(3), empty(3));
         runs(newLearner(2), "2=b,1=a,0=a", true);

@@ -59,7 +59,8 @@ class SupervisorMachineTest {
     private static final MemberIdentity SELF = new MemberIdentity(FakeCluster.ID, 3);
     private static final List<Member> MEMBERS =
             new FakeCluster(3).cluster.view().members();
-    private static final CopyCheck CHECK = new CopyCheck(Objects.requireNonNull(DirectoryIds.parse(IDS)), List.of());
+    private static final CopyCheck CHECK =
+            new CopyCheck(Objects.requireNonNull(DirectoryIds.parse(IDS)), List.of(), List.of());
     private static final Throwable DAMAGE = new DamagedStoreException("a checksum");
 
     private static RepairRecord record(Step step, Cause cause) {

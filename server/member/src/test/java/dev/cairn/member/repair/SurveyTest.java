@@ -66,7 +66,7 @@ class SurveyTest {
         assertWaits(plan, Obstacle.PEER_IS_SILENT);
         answer(3, Presence.empty(plan(2, 3)));
         assertWaits(plan, Obstacle.ANSWERED_BY_OTHER);
-        answer(3, Presence.stopped(urls(3), ""));
+        answer(3, Presence.stopped(urls(3), List.of(), ""));
         assertWaits(plan, Obstacle.PEER_HAS_DATA);
         answer(3, Presence.empty(plan(3, 3, "--initial-cluster-state=existing")));
         assertWaits(plan, Obstacle.PEER_FOUNDS_NO_CLUSTER);
@@ -132,10 +132,10 @@ class SurveyTest {
         runs(2, plan.clusterId(), List.of(), hasMet, false);
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
 
-        answer(2, Presence.stopped(urls(2), "2=b"));
+        answer(2, Presence.stopped(urls(2), List.of(), "2=b"));
         assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
         for (String ids : List.of(hasMet, "")) {
-            answer(2, Presence.stopped(urls(2), ids));
+            answer(2, Presence.stopped(urls(2), List.of(), ids));
             assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
         }
     }
