@@ -5,6 +5,8 @@ import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.api.Completion;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.mvcc.KvException;
@@ -58,7 +60,10 @@ final class MemberHealth implements HealthSource, HealthHandlers.HealthCounter {
 
     @Override
     public boolean isLearner() {
-        return replication.status().isLearner();
+        // A read may end after a change of the membership is applied, and before the Raft loop has published it.
+        Cluster cluster = replication.cluster();
+        Member self = cluster.view().member(cluster.localId());
+        return replication.status().isLearner() || (self != null && self.learner());
     }
 
     @Override

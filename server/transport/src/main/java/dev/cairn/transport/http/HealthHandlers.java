@@ -136,21 +136,17 @@ public final class HealthHandlers {
     private CompletionStage<HttpResponse> checks(
             String page, List<String> checks, List<String> excluded, HttpRequest request) {
         boolean verbose = request.parameters().containsKey("verbose");
-        Map<String, CompletionStage<String>> results = new LinkedHashMap<>();
-        for (String check : checks) {
-            if (!excluded.subList(0, Math.min(excluded.size(), EXCLUDED_MAX)).contains(check)) {
-                results.put(check, check(check));
-            }
-        }
-        CompletableFuture<?>[] all = new CompletableFuture<?>[results.size()];
-        int next = 0;
-        for (CompletionStage<String> result : results.values()) {
-            all[next++] = result.toCompletableFuture();
-        }
-        return CompletableFuture.allOf(all).thenApply(done -> {
+        List<String> skipped = excluded.subList(0, Math.min(excluded.size(), EXCLUDED_MAX));
+        List<String> chosen =
+                checks.stream().filter(check -> !skipped.contains(check)).toList();
+        CompletionStage<String> unread = CompletableFuture.completedFuture("");
+        CompletionStage<String> serializable = chosen.contains("serializable_read") ? read(false) : unread;
+        CompletionStage<String> linearizable = chosen.contains("linearizable_read") ? read(true) : unread;
+        // The state is examined after the reads. Before, a member that starts may not have applied the entry that makes
+        // it a learner, or that raises an alarm.
+        return serializable.thenCombine(linearizable, (serializableError, linearizableError) -> {
             Map<String, String> errors = new LinkedHashMap<>();
-            results.forEach((check, result) ->
-                    errors.put(check, result.toCompletableFuture().join()));
+            chosen.forEach(check -> errors.put(check, error(check, serializableError, linearizableError)));
             return report(page, errors, verbose);
         });
     }
@@ -183,22 +179,18 @@ public final class HealthHandlers {
         return HttpResponse.plain(200, (verbose ? lines : "") + "ok\n");
     }
 
-    /** Completes with the error text, which is empty if the check passes. */
-    private CompletionStage<String> check(String check) {
+    /** The text of the error, which is empty if the check passes. */
+    private String error(String check, String serializableError, String linearizableError) {
         return switch (check) {
-            case "serializable_read" -> read(false);
-            case "linearizable_read" -> read(true);
-            case "data_corruption" ->
-                CompletableFuture.completedFuture(
-                        source.alarms().contains(Alarm.CORRUPT) ? "alarm activated: CORRUPT" : "");
-            case "non_learner" ->
-                CompletableFuture.completedFuture(
-                        source.isLearner() && !source.isReplica() ? "not supported for learner" : "");
+            case "serializable_read" -> serializableError;
+            case "linearizable_read" -> linearizableError;
+            case "data_corruption" -> source.alarms().contains(Alarm.CORRUPT) ? "alarm activated: CORRUPT" : "";
+            case "non_learner" -> source.isLearner() && !source.isReplica() ? "not supported for learner" : "";
             case "replica_lag" ->
-                CompletableFuture.completedFuture(source.excessiveLag()
+                source.excessiveLag()
                         .map(lag -> "up to " + lag.toMillis() + "ms behind the leader")
-                        .orElse(""));
-            case "audit" -> CompletableFuture.completedFuture(source.isAuditBlocked() ? "cannot be written" : "");
+                        .orElse("");
+            case "audit" -> source.isAuditBlocked() ? "cannot be written" : "";
             default -> throw new IllegalArgumentException("unknown check " + check);
         };
     }

@@ -275,6 +275,16 @@ class StatusHandlersTest {
     }
 
     @Test
+    void shouldNotBeReadyIfItBecomesALearnerWhileItCatchesUp() throws Exception {
+        server.linearizable = new CompletableFuture<>();
+        CompletionStage<HttpResponse> answer = router.handle(HttpRequest.of("GET", "/readyz", Map.of(), new byte[0]));
+        server.learner = true;
+        server.linearizable.complete("");
+
+        assertThat(body(answer.toCompletableFuture().get(5, TimeUnit.SECONDS))).contains("[-]non_learner failed");
+    }
+
+    @Test
     void shouldShowMetricsPlainOrPacked() throws IOException {
         HttpResponse plain = ask(router, "POST", "/metrics");
         assertThat(body(plain)).isEqualTo("a 1\n");
