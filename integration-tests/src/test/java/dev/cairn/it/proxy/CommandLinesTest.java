@@ -26,6 +26,8 @@ class CommandLinesTest {
                 "gateway -h",
                 "gateway something",
                 "gateway --nope",
+                "gateway --retry-delay abc start",
+                "gateway --endpoints 127.0.0.1:23790 start",
                 "gateway start --help",
                 "gateway start -h",
                 "gateway start --nope",

@@ -35,6 +35,24 @@ public final class CobraFlags {
         this.words = new ArrayDeque<>(words);
     }
 
+    /**
+     * Finds the word that may name a subcommand. Returns -1 if there is none before {@code --}.
+     *
+     * @param isBoolean tests the name of a flag, with its dashes; every other flag is taken to have a value
+     */
+    public static int firstArgument(List<String> words, Predicate<String> isBoolean) {
+        int at = 0;
+        while (at < words.size() && !words.get(at).equals("--")) {
+            String word = words.get(at);
+            if (!word.isEmpty() && !word.startsWith("-")) {
+                return at;
+            }
+            boolean bare = !word.contains("=") && (word.startsWith("--") || word.length() == 2);
+            at += bare && !isBoolean.test(word) ? 2 : 1;
+        }
+        return -1;
+    }
+
     /** Advances to the next flag. Returns false if there is none. */
     public boolean next() {
         if (!letters.isEmpty()) {

@@ -78,19 +78,11 @@ final class CobraSyntax {
         return rest;
     }
 
-    /** Returns -1 if there is none before {@code --}. */
     private int firstArgument(List<String> words) {
-        int at = 0;
-        while (at < words.size() && !words.get(at).equals("--")) {
-            String word = words.get(at);
-            if (!word.isEmpty() && !word.startsWith("-")) {
-                return at;
-            }
-            OptionSpec known = command.getCommandSpec().optionsMap().get(word);
-            boolean bare = !word.contains("=") && (word.startsWith("--") || word.length() == 2);
-            at += bare && (known == null || !isBoolean(known)) ? 2 : 1;
-        }
-        return -1;
+        return CobraFlags.firstArgument(words, name -> {
+            OptionSpec known = command.getCommandSpec().optionsMap().get(name);
+            return known != null && isBoolean(known);
+        });
     }
 
     private String fullName(String word) {

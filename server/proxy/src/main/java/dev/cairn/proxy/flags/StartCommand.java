@@ -56,11 +56,8 @@ public final class StartCommand {
     /** @param arguments of the command line, beginning with the name of this command */
     public Parsed read(List<String> arguments) {
         List<String> rest = new ArrayList<>(arguments.subList(1, arguments.size()));
-        int word = 0;
-        while (word < rest.size() && rest.get(word).startsWith("-")) {
-            word++;
-        }
-        boolean start = word < rest.size() && rest.get(word).equals("start");
+        int word = CobraFlags.firstArgument(rest, this::takesNoValue);
+        boolean start = word >= 0 && rest.get(word).equals("start");
         if (start) {
             rest.remove(word);
         }
@@ -77,6 +74,12 @@ public final class StartCommand {
                     0, (start ? "start " + about : name + " related command") + "\n\n" + usage(start), "");
         }
         return new Parsed.Start(values);
+    }
+
+    /** Unlike in Cobra, a boolean flag before {@code start} does not take that word as its value. */
+    private boolean takesNoValue(String word) {
+        Flag flag = flags.get(word.substring(2));
+        return flag == null || flag.kind() == Flag.Kind.BOOL;
     }
 
     /** Returns whether help was requested. */
