@@ -3,6 +3,7 @@
 Method: the files and the image of two runs of deploy/release, which "run --release" has made.
 """
 
+import hashlib
 import json
 import os
 import re
@@ -37,6 +38,10 @@ class ReleaseTest(ContainerTest):
         files = [path for path in FIRST.rglob("*") if path.is_file() and path.name != "SHA256SUMS"]
         checked = output("sha256sum", "--check", "SHA256SUMS", cwd=FIRST).splitlines()
         self.assertCountEqual(checked, [f"{file.relative_to(FIRST)}: OK" for file in files])
+
+    def test_has_the_checksums_that_maven_reads(self):
+        for file in artifact("cairn", ".pom"), artifact("cairn-client", ".jar"):
+            self.assertEqual(Path(f"{file}.sha1").read_text().strip(), hashlib.sha1(file.read_bytes()).hexdigest())
 
     def test_serves_from_the_archive(self):
         etcd = self.unpack() / "bin/etcd"

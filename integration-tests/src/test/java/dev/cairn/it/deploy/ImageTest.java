@@ -72,8 +72,7 @@ class ImageTest {
                 Matcher links = LINK.matcher(Files.readString(page));
                 while (links.find()) {
                     String link = links.group(1);
-                    // Sources are only in the checkout.
-                    if (!link.contains("://") && !link.endsWith(".java") && !Files.exists(page.resolveSibling(link))) {
+                    if (!link.contains("://") && !Files.exists(page.resolveSibling(link))) {
                         missing.add(distribution.relativize(page) + ": " + link);
                     }
                 }
