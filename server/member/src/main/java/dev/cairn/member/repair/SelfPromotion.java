@@ -70,7 +70,8 @@ public final class SelfPromotion {
     private void promoted() {
         Cluster.View view = parts.cluster().view();
         Member member = view.member(self);
-        boolean repaired = member == null || RepairRules.isSuccessor(view, member);
+        // A store from etcd has no record of replacements. Without --auto-join, nothing but a repair leads here.
+        boolean repaired = !parts.config().autoJoin() || member == null || RepairRules.isSuccessor(view, member);
         parts.host().audit("MemberPromote", MemberIdentity.hex(self) + (repaired ? " repair" : " join"), "OK");
         parts.metrics().promoted.increment();
         LOG.atInfo()
