@@ -5,6 +5,7 @@ loopback address in place of 0.0.0.0, and its name resolves to that address.
 """
 
 import json
+import os
 
 from containers import ADDRESSES, DEPLOY, ContainerTest, output, page, wait_for
 
@@ -12,14 +13,13 @@ from containers import ADDRESSES, DEPLOY, ContainerTest, output, page, wait_for
 class ClusterTest(ContainerTest):
     def setUp(self):
         super().setUp()
-        project = output("docker-compose", "--file", DEPLOY / "compose/compose.yaml", "config", "--format=json")
-        self.services = json.loads(project)["services"]
+        self.services = compose_services()
         self.assertEqual(sum("build" in service for service in self.services.values()), 1)
 
-    def start_member(self, number, *options):
+    def start_member(self, number):
         hosts = [f"--add-host={name}:{address}" for name, address in zip(self.services, ADDRESSES, strict=True)]
         words = service_arguments(list(self.services.values())[number])
-        return self.start(*hosts, *options, *(word.replace("0.0.0.0", ADDRESSES[number]) for word in words))
+        return self.start(*hosts, *(word.replace("0.0.0.0", ADDRESSES[number]) for word in words))
 
     def remove_with_volume(self, member):
         [volume] = [mount["Name"] for mount in member.inspect()["Mounts"] if mount["Type"] == "volume"]
@@ -75,7 +75,13 @@ class ClusterTest(ContainerTest):
         self.start_member(2).await_page(health(2))
 
     def test_founds_no_cluster_if_one_should_exist(self):
-        self.assert_waiting([self.start_member(i, "--env=ETCD_INITIAL_CLUSTER_STATE=existing") for i in range(3)])
+        self.services = compose_services(ETCD_INITIAL_CLUSTER_STATE="existing")
+        self.assert_waiting([self.start_member(number) for number in range(3)])
+
+
+def compose_services(**variables):
+    command = ("docker-compose", "--file", DEPLOY / "compose/compose.yaml", "config", "--format=json")
+    return json.loads(output(*command, env={**os.environ, **variables}))["services"]
 
 
 def health(number):
