@@ -44,7 +44,9 @@ final class Move {
 
     void memberByMember(Supplier<Ending> endings) {
         for (Node node : cluster.nodes()) {
-            awaitSavedMembers(cluster, node, members);
+            if (!lacksOnlyAPromotion(node)) {
+                awaitSavedMembers(cluster, node, members);
+            }
             end(node, endings.get());
             Map<Path, String> files = files(node);
             assertThat(preflight(cluster, node).success()).endsWith("\nwill move\n");
@@ -80,6 +82,22 @@ final class Move {
         Calls.eventually(
                 () -> assertThat(predictedMembers(preflight(cluster, node).success()))
                         .isEqualTo(members.stream().map(Move::row).toList()));
+    }
+
+    /**
+     * Early releases of etcd 3.5 write nothing for a promotion, so an idle member never commits one. Cairn must then
+     * apply it from the log.
+     */
+    private boolean lacksOnlyAPromotion(Node node) {
+        String output = preflight(cluster, node).out();
+        List<String> predicted = predictedMembers(output);
+        return output.contains("the log has later changes of members")
+                && withoutRoles(predicted)
+                        .equals(withoutRoles(members.stream().map(Move::row).toList()));
+    }
+
+    private static List<String> withoutRoles(List<String> rows) {
+        return rows.stream().map(row -> row.substring(0, row.lastIndexOf(' '))).toList();
     }
 
     /** A client logs in at one endpoint, and sends its token to all. */
