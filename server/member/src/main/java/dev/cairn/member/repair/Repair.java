@@ -165,8 +165,7 @@ public final class Repair {
     private void decide() {
         // The order of the kinds prefers WAIT to REMOVED, because the peer that says REMOVED may not know that a repair
         // has removed this member. But a peer without a quorum then counts as silent: it may be removed too, and the
-        // two
-        // would wait for each other.
+        // two would wait for each other.
         boolean isRejected = answers.values().stream().anyMatch(answer -> answer.kind() == Kind.REMOVED);
         ReplaceResponse best = answers.values().stream()
                 .filter(answer -> !isRejected || !answer.refusal().lacksQuorum())

@@ -144,21 +144,21 @@ final class SurveyRules {
                 .toList();
         boolean allAnswer = peers(cluster)
                 .map(this::answerOf)
-                .allMatch(answer ->
-                        answer != null && !(answer.kind() == Kind.STOPPED && mayKnowDirectory(answer, own.id())));
+                .allMatch(answer -> answer != null && !(answer.kind() == Kind.STOPPED && mayHaveMet(answer, own.id())));
         return allAnswer && cluster.stream().allMatch(presence -> awaits(presence, own.id())) ? own : null;
     }
 
     /** Whether the peer has never heard from this member, and expects it unless its own log is still empty. */
     private static boolean awaits(Presence peer, long memberId) {
-        boolean expects = peer.members().stream().anyMatch(member -> member.id() == memberId && !member.published());
-        return !mayKnowDirectory(peer, memberId) && (expects || peer.members().isEmpty());
+        boolean expects = peer.members().stream().anyMatch(member -> member.id() == memberId);
+        return !mayHaveMet(peer, memberId) && (expects || peer.members().isEmpty());
     }
 
-    /** The members of a stopped peer may be outdated, so only its directory IDs show that it has not met this one. */
-    private static boolean mayKnowDirectory(Presence peer, long memberId) {
+    /** The members of a stopped peer may be outdated, so without directory IDs it may have met anybody. */
+    private static boolean mayHaveMet(Presence peer, long memberId) {
         DirectoryIds known = DirectoryIds.parse(peer.directoryIds());
-        return known == null ? peer.kind() == Kind.STOPPED : known.knows(memberId);
+        return (known == null ? peer.kind() == Kind.STOPPED : known.knows(memberId))
+                || peer.members().stream().anyMatch(member -> member.id() == memberId && member.published());
     }
 
     /** The listed members and those that these peers have reported, except for this member. */

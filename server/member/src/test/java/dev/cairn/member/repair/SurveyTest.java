@@ -134,6 +134,9 @@ class SurveyTest {
 
         answer(2, Presence.stopped(urls(2), List.of(), "2=b"));
         assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        Member ranEtcd = plan.self().withAttributes("m1", member(1).clientUrls());
+        answer(2, Presence.stopped(urls(2), List.of(ranEtcd), "2=b"));
+        assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
         for (String ids : List.of(hasMet, "")) {
             answer(2, Presence.stopped(urls(2), List.of(), ids));
             assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
