@@ -33,6 +33,12 @@ final class Search {
      */
     private static final int CONNECTIONS_PER_ADDRESS = 2;
 
+    /**
+     * The pause doubles only after this many attempts. A load balancer may still list members that are gone, as after a
+     * shrinking, so one failure says little about the next attempt.
+     */
+    private static final int ATTEMPTS_PER_STEP = 3;
+
     /** The step of the {@link Backoff} while another cluster is being confirmed: 200 to 400 ms. */
     private static final int CONFIRMATION_BACKOFF = 4;
 
@@ -69,17 +75,18 @@ final class Search {
     /** Begins with the next endpoint now, because an earlier endpoint has failed. */
     void tryNext() {
         if (!untried.isEmpty()) {
-            dial(untried.remove(), failuresBefore);
+            dial(untried.remove(), 0);
         }
     }
 
-    private void dial(MemberUrl url, int failures) {
+    private void dial(MemberUrl url, int attempts) {
         probes.resolve(url, route -> {
             if (over) {
                 return;
             }
+            int failures = failuresBefore + attempts / ATTEMPTS_PER_STEP;
             int backoff = identity.awaitsConfirmation(url) ? CONFIRMATION_BACKOFF : failures + 2;
-            after(Backoff.nanosAfter(backoff, network.random()), () -> dial(url, failures + 1));
+            after(Backoff.nanosAfter(backoff, network.random()), () -> dial(url, attempts + 1));
             if (route.addresses().isEmpty()) {
                 tryNext();
                 return;
