@@ -22,6 +22,8 @@ def read_runbooks(deployment):
     """The blocks of each runbook, changed as the table on the page of a deployment tells its reader to."""
     rows = re.findall(r"(?m)^\| (`.*`) \| `(.*)` \|$", deployment.read_text())
     typed = {old: new.replace("\\|", "|") for olds, new in rows for old in re.findall("`(.*?)`", olds)}
+    if not typed:
+        return {}
     printed = re.compile("|".join(map(re.escape, typed)))
     return {title: [printed.sub(lambda match: typed[match[0]], block) for block in blocks]
             for title, blocks in read_page(REPOSITORY / "docs/operate/runbooks.md").items()}

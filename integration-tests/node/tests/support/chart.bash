@@ -1,19 +1,15 @@
 # shellcheck shell=bash
 # Steps and checks for the tests of deploy/helm, which follow the commands of its README.
 
+# shellcheck source=integration-tests/node/tests/support/common.bash
+. /test/support/common.bash
+
 export CHART=$CHECKOUT/deploy/helm RELEASE=my
 NAME=$RELEASE-etcd
 scratch=$(mktemp -d)
 cp "$KUBECONFIG" "$scratch/kubeconfig"
 KUBECONFIG=$scratch/kubeconfig
-
-# Writes block N of each section to the file "TITLE.N". The blocks before the first section have no title.
-mkdir "$scratch/blocks"
-awk -v directory="$scratch/blocks" '
-    /^## / { title = substr($0, 4); count = 0 }
-    /^```$/ { file = "" }
-    file { print >file }
-    /^```sh$/ { file = directory "/" title "." ++count }' "$CHART/README.md"
+python3 -B "$CHECKOUT/integration-tests/image/pages.py" "$CHART/README.md" "$scratch/blocks"
 
 # Values for members that share two cores with each other and with Kubernetes.
 # shellcheck disable=SC2034 # The tests use it.
@@ -37,19 +33,12 @@ enter() {
 follow() {
     say "following $*"
     timeout 1200 bash -euo pipefail -c 'for block in .1 "${@:2}"; do . "$1/$block"; done' \
-        follow "$scratch/blocks" "$@" </dev/null
+        follow "$scratch/blocks/page" "$@" </dev/null
 }
 
 # change OPTION...: the function of the README.
 change() {
     helm upgrade "$RELEASE" "$CHART" --reset-then-reuse-values "$@" >/dev/null
-}
-
-# fails_with TEXT COMMAND...
-fails_with() {
-    local output
-    ! output=$("${@:2}" 2>&1) || return 1
-    grep -F "$1" <<<"$output"
 }
 
 # service_ctl ARGUMENT...: runs etcdctl through the service, as the user in "login".
@@ -64,7 +53,7 @@ log_in_as_root() {
 }
 
 has_voters() {
-    service_ctl member list | awk -v count="$1" '/, started, .*false$/ { n++ } END { exit n != count || NR != count }'
+    service_ctl member list | lists_only_voters "$1"
 }
 
 has_value() {
@@ -78,29 +67,4 @@ await_rollout() {
 # No container may have crashed or failed a probe.
 check_no_restarts() {
     [[ $(kubectl get pods --output 'jsonpath={..restartCount}') != *[1-9]* ]]
-}
-
-write_until_stopped() {
-    local key
-    until [ -e stop ]; do
-        key=written/$EPOCHREALTIME
-        if service_ctl put "$key" value; then echo "$key" >>acknowledged; fi
-        sleep 0.5
-    done
-}
-
-# while_writing COMMAND...: runs a client of the service meanwhile, and checks that its acknowledged writes are there.
-while_writing() {
-    local writer
-    rm -f stop acknowledged
-    write_until_stopped >writer.log 2>&1 &
-    writer=$!
-    within 120 test -s acknowledged
-    "$@"
-    touch stop
-    wait "$writer"
-    say "$(wc -l <acknowledged) writes were acknowledged, and $(grep -c ^Error writer.log) failed"
-    grep ^Error writer.log | sort | uniq -c || true
-    service_ctl get written/ --prefix --keys-only | sort >stored
-    [ -z "$(sort acknowledged | comm -23 - stored)" ]
 }

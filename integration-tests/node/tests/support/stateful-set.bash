@@ -2,6 +2,9 @@
 # Steps and checks for the tests of deploy/kubernetes. Moves to a new directory, and to a new namespace that has the
 # strictest pod security standard.
 
+# shellcheck source=integration-tests/node/tests/support/common.bash
+. /test/support/common.bash
+
 cd "$(mktemp -d)" || exit
 export MANIFEST=$PWD/etcd.yaml PATH=$CHECKOUT/deploy/kubernetes:$PATH
 namespace=$(basename "$SCRIPT" .bash)
@@ -36,13 +39,6 @@ follow() {
     timeout 900 bash -euc 'for block; do . "blocks/$block"; done' follow page/.1 "$@" </dev/null
 }
 
-# fails_with TEXT COMMAND...
-fails_with() {
-    local output
-    ! output=$("${@:2}" 2>&1) || return 1
-    grep -F "$1" <<<"$output"
-}
-
 # --- Members
 
 # ctl POD ARGUMENT...
@@ -59,7 +55,7 @@ has_logged() {
 }
 
 has_voters() {
-    ctl etcd-0 member list | awk -v count="$1" '/, started, .*false$/ { n++ } END { exit n != count || NR != count }'
+    ctl etcd-0 member list | lists_only_voters "$1"
 }
 
 # check_whole COUNT VALUE: the cluster has so many healthy voters and no other member, and each has that value of "key".
@@ -79,28 +75,4 @@ check_whole() {
 
 service_ctl() {
     etcdctl --endpoints "etcd-client.$namespace.svc.cluster.local:2379" "$@"
-}
-
-write_until_stopped() {
-    local key
-    until [ -e stop ]; do
-        key=written/$EPOCHREALTIME
-        if service_ctl put "$key" value; then echo "$key" >>acknowledged; fi
-        sleep 1
-    done
-}
-
-# while_writing COMMAND...: runs a client meanwhile, and then checks that all of its acknowledged writes are there.
-while_writing() {
-    local writer
-    rm -f stop acknowledged
-    write_until_stopped >writer.log 2>&1 &
-    writer=$!
-    within 120 test -s acknowledged
-    "$@"
-    touch stop
-    wait "$writer"
-    say "$(wc -l <acknowledged) writes were acknowledged, and $(grep -c ^Error writer.log) failed"
-    service_ctl --command-timeout=30s get written/ --prefix --keys-only | sort >stored
-    [ -z "$(sort acknowledged | comm -23 - stored)" ]
 }
