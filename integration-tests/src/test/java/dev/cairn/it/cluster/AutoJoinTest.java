@@ -83,6 +83,8 @@ class AutoJoinTest {
             String oldId = idOfSecond(group);
             group.changeUntilDone(ROOT, "member", "remove", oldId);
             awaitLine(second, "this member has been removed from its cluster");
+            assertThat(second.log().lines().filter(line -> line.contains("told-by")))
+                    .hasSizeLessThan(2);
             assertVoters(group, 1, ROOT);
             second.terminate(LIMIT);
             second.start();

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +42,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     private final RaftInbox inbox;
     private final SnapshotExchange snapshots;
     private final Runnable onRemoved;
+    private final AtomicBoolean toldOfRemoval = new AtomicBoolean();
     private final AppendTraffic traffic;
     private final HeartbeatWatch heartbeats;
     private final QuotaFence fence;
@@ -53,7 +55,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
 
     /**
      * @param traffic records every received message
-     * @param onRemoved called, possibly more than once, when another member reports that this one has been removed
+     * @param onRemoved called once, when another member reports that this one has been removed
      */
     public PeerConnections(
             PeerConfig config,
@@ -279,6 +281,10 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
 
         @Override
         public void removedFromCluster(long reporter) {
+            // The peers refuse dozens of calls before this member has stopped.
+            if (toldOfRemoval.getAndSet(true)) {
+                return;
+            }
             LOG.atWarn()
                     .setMessage("the local member has been permanently removed from the cluster")
                     .addKeyValue("told-by", Long.toHexString(reporter))
