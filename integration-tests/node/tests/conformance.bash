@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # Goal: Kubernetes' conformance tests of the API machinery and the apps pass while its store loses members.
 # Method: the store has three members. While the tests run, its leader is killed, and then each member is restarted.
+# A test may run a second time only if the kill has interrupted one of its writes.
 # Needs "install --e2e" and NODE_STORE_MEMBERS=3. TEST_FOCUS=REGEX selects other tests, which may end before the faults.
 
 FOCUS='\[sig-(api-machinery|apps)\].*\[Conformance\]'
@@ -84,14 +85,18 @@ have_equal_hashes() {
 [ "${#STORE_MEMBERS[@]}" -eq 3 ]
 add_images
 cd /tmp || exit
+# Ginkgo's interceptor would lose the last output of a process that crashes.
 daemon /tools/e2e/ginkgo --procs 6 --no-color --silence-skips --fail-on-empty --timeout 60m \
+    --flake-attempts 2 --output-dir /var/log --json-report ginkgo.json --output-interceptor-mode none \
     --focus "${TEST_FOCUS:-$FOCUS}" --skip "$SKIP" /tools/e2e/e2e.test -- --provider skeleton \
     --kubeconfig "$KUBECONFIG" --disable-log-dump --dump-logs-on-failure=false --report-dir /var/log/e2e
 tests=$!
 
 await_writes 1 $FAULT_REVISIONS
 within 60 find_leader
+killed=$EPOCHSECONDS
 restart "$leader" KILL 137
+returned=$EPOCHSECONDS
 for member in "${STORE_MEMBERS[@]}"; do
     await_writes "$member" $FAULT_REVISIONS
     restart "$member" TERM 143
@@ -102,4 +107,5 @@ say "the faults are over"
 wait "$tests" || { tail -n 40 /var/log/ginkgo.log && false; }
 grep -E "^SUCCESS! -- " /var/log/ginkgo.log
 [ -n "${TEST_FOCUS:-}" ] || grep -q "^SUCCESS! -- $SELECTED Passed" /var/log/ginkgo.log
+python3 /test/support/repeated_tests.py /var/log/ginkgo.json "$killed" "$returned"
 within 120 have_equal_hashes
