@@ -179,7 +179,7 @@ public final class RemoteCluster implements Endpoints {
             // A new connection to the same URL helps if only the old one is dead, or a load balancer is behind it.
             order.add(last);
         }
-        search = new Search(network, events, identity, order, losses);
+        search = new Search(network, events, identity, order, losses, /* afterLoss= */ last != null);
         search.start();
     }
 

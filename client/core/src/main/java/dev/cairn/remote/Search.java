@@ -34,10 +34,10 @@ final class Search {
     private static final int CONNECTIONS_PER_ADDRESS = 2;
 
     /**
-     * The pause doubles only after this many attempts. A load balancer may still list members that are gone, as after a
-     * shrinking, so one failure says little about the next attempt.
+     * After the loss of a member, the pause doubles only after this many attempts. A load balancer may still list that
+     * member, as after a shrinking, so one failure says little about the next attempt.
      */
-    private static final int ATTEMPTS_PER_STEP = 3;
+    private static final int ATTEMPTS_PER_STEP_AFTER_LOSS = 3;
 
     /** The step of the {@link Backoff} while another cluster is being confirmed: 200 to 400 ms. */
     private static final int CONFIRMATION_BACKOFF = 4;
@@ -48,16 +48,27 @@ final class Search {
     private final Deque<MemberUrl> untried;
     private final List<Probe> candidates = new ArrayList<>();
     private final int failuresBefore;
+    private final int attemptsPerStep;
     private final long createdNanos;
     private boolean over;
 
-    /** @param failuresBefore how many connections have been lost in a row, without having served */
-    Search(Network network, Probe.Factory probes, ClusterIdentity identity, List<MemberUrl> urls, int failuresBefore) {
+    /**
+     * @param failuresBefore how many connections have been lost in a row, without having served
+     * @param afterLoss whether the client has had a member until now
+     */
+    Search(
+            Network network,
+            Probe.Factory probes,
+            ClusterIdentity identity,
+            List<MemberUrl> urls,
+            int failuresBefore,
+            boolean afterLoss) {
         this.network = network;
         this.probes = probes;
         this.identity = identity;
         this.untried = new ArrayDeque<>(urls);
         this.failuresBefore = failuresBefore;
+        this.attemptsPerStep = afterLoss ? ATTEMPTS_PER_STEP_AFTER_LOSS : 1;
         this.createdNanos = network.nanoTime();
     }
 
@@ -84,7 +95,7 @@ final class Search {
             if (over) {
                 return;
             }
-            int failures = failuresBefore + attempts / ATTEMPTS_PER_STEP;
+            int failures = failuresBefore + attempts / attemptsPerStep;
             int backoff = identity.awaitsConfirmation(url) ? CONFIRMATION_BACKOFF : failures + 2;
             after(Backoff.nanosAfter(backoff, network.random()), () -> dial(url, attempts + 1));
             if (route.addresses().isEmpty()) {
