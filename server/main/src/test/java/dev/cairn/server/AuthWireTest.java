@@ -67,7 +67,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -560,23 +559,16 @@ class AuthWireTest {
         kv(member.as("alice", "new")).put(put("b").build());
     }
 
-    /** The member cannot know yet whether the entry will create this token, so the calls wait until it is applied. */
+    /** A linearizable read shows that no entry has created this token, so the refusal needs no further write. */
     @Test
-    void shouldWaitForTheEntryOfAToken() throws Exception {
-        long index = member.server().status().appliedIndex() + 3;
-        Channel early = member.with("abcdefghijklmnop." + index);
-        List<? extends Future<?>> calls = List.of(
-                ClusterGrpc.newFutureStub(early).memberList(MemberListRequest.getDefaultInstance()),
-                KVGrpc.newFutureStub(early).range(range("b", "")),
-                KVGrpc.newFutureStub(early).put(put("b").build()));
-        assertThat(calls).noneMatch(Future::isDone);
-        while (member.server().status().appliedIndex() < index) {
-            kv(root).put(put("x").build());
-        }
-        for (Future<?> call : calls) {
-            assertThatThrownBy(() -> call.get(WAIT_SECONDS, TimeUnit.SECONDS))
-                    .hasMessageContaining(EtcdError.INVALID_AUTH_TOKEN.message());
-        }
+    void shouldRefuseATokenThatNamesAnEntryAfterTheLog() {
+        Channel early =
+                member.with("abcdefghijklmnop." + (member.server().status().appliedIndex() + 3));
+        EtcdError invalid = EtcdError.INVALID_AUTH_TOKEN;
+        assertRefused(
+                invalid, () -> ClusterGrpc.newBlockingStub(early).memberList(MemberListRequest.getDefaultInstance()));
+        assertRefused(invalid, () -> kv(early).range(range("b", "")));
+        assertRefused(invalid, () -> kv(early).put(put("b").build()));
     }
 
     @Test
