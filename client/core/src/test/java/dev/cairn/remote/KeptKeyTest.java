@@ -37,12 +37,7 @@ class KeptKeyTest {
                 members.stream().map(member -> network.listen(() -> member)).toList());
         network.every(Duration.ofSeconds(1), store::expireLeases);
         members.get(1).become(Mode.DOWN);
-        client = new RemoteCluster(
-                        new RemoteCluster.Settings(List.of(new MemberUrl(false, "etcd", 1)), () -> null, "", false, 0),
-                        network,
-                        endpoints -> SimulatedEngine.create(endpoints, network::nanoTime, network::execute))
-                .start(plain -> plain);
-        network.clients.add(client);
+        client = network.startClient("etcd");
         settle();
         members.get(1).become(Mode.UP);
     }

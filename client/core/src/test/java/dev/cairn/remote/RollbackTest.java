@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.client.AsyncEtcdClient;
 import dev.cairn.client.KeyCache;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.SimulatedEngine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -21,13 +20,7 @@ class RollbackTest {
 
     private BlockingClient connect() {
         network.names.put("etcd", List.of(network.listen(() -> member)));
-        BlockingClient client = new RemoteCluster(
-                        new RemoteCluster.Settings(List.of(new MemberUrl(false, "etcd", 1)), () -> null, "", false, 0),
-                        network,
-                        endpoints -> SimulatedEngine.create(endpoints, network::nanoTime, network::execute))
-                .start(plain -> plain);
-        network.clients.add(client);
-        return client;
+        return network.startClient("etcd");
     }
 
     private <T> T resultOf(CompletableFuture<T> call) {

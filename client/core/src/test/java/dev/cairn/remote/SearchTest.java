@@ -2,8 +2,6 @@ package dev.cairn.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.SimulatedEngine;
 import dev.cairn.remote.SimMember.Mode;
 import dev.cairn.testing.Seed;
 import java.time.Duration;
@@ -14,10 +12,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Goal: a client soon finds a member behind a load balancer that still lists members that are gone, and a long outage
- * causes few connections.
+ * Goal: a client soon finds a member, even if its load balancer still lists members that are gone. In a long outage, the
+ * client makes few connections.
  *
- * <p>Method: the real transport runs in virtual time, behind a balancer that chooses among three members at random.
+ * <p>Method: the real transport runs in virtual time. A load balancer gives each connection to one of three members, at
+ * random.
  */
 class SearchTest {
     private static final int CLIENTS = 500;
@@ -25,7 +24,6 @@ class SearchTest {
     private static final class BalancedClient {
         final SimNetwork network;
         final List<SimMember> members;
-        final AtomicBoolean contact = new AtomicBoolean();
         int connections;
 
         /** The first connection goes to the first member. */
@@ -37,14 +35,8 @@ class SearchTest {
                     .toList();
             network.names.put(
                     "etcd", List.of(network.listen(() -> members.get(connections++ == 0 ? 0 : random.nextInt(3)))));
-            List<MemberUrl> urls = List.of(new MemberUrl(false, "etcd", 2379));
-            BlockingClient client = new RemoteCluster(
-                            new RemoteCluster.Settings(urls, () -> null, "", false, 0),
-                            network,
-                            endpoints -> SimulatedEngine.create(endpoints, network::nanoTime, network::execute))
-                    .start(plain -> plain);
-            network.clients.add(client);
-            client.addQuorumListener(contact::set);
+            AtomicBoolean contact = new AtomicBoolean();
+            network.startClient("etcd").addQuorumListener(contact::set);
             network.runFor(Duration.ofSeconds(1));
             assertThat(contact).isTrue();
         }

@@ -19,6 +19,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** Virtual time, names and addresses. Everything runs on the caller's thread, in an order that the seed decides. */
 final class SimNetwork implements Network {
@@ -49,6 +50,22 @@ final class SimNetwork implements Network {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), ++addresses);
         listeners.put(address, member);
         return address;
+    }
+
+    /** Starts a client that has the real transport and runs in this network's time. */
+    BlockingClient startClient(List<MemberUrl> urls, UnaryOperator<BlockingClient> setup) {
+        BlockingClient client = new RemoteCluster(
+                        new RemoteCluster.Settings(urls, () -> null, "", false, 0),
+                        this,
+                        endpoints -> SimulatedEngine.create(endpoints, this::nanoTime, this::execute))
+                .start(setup);
+        clients.add(client);
+        return client;
+    }
+
+    /** Starts a client without credentials, whose only endpoint has this name. */
+    BlockingClient startClient(String name) {
+        return startClient(List.of(new MemberUrl(false, name, 2379)), plain -> plain);
     }
 
     void runFor(Duration time) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cairn.client.Credentials;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.SimulatedEngine;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.remote.SimMember.Mode;
 import java.net.InetSocketAddress;
@@ -125,14 +124,8 @@ final class TransportSimulation {
     }
 
     private BlockingClient connect() {
-        RemoteCluster.Settings settings = new RemoteCluster.Settings(urls, () -> null, "", false, 0);
-        BlockingClient client = new RemoteCluster(
-                        settings,
-                        network,
-                        endpoints -> SimulatedEngine.create(endpoints, network::nanoTime, network::execute))
-                .start(plain -> plain.as(() -> new Credentials("user", Objects.requireNonNull(secret))));
-        network.clients.add(client);
-        return client;
+        return network.startClient(
+                urls, plain -> plain.as(() -> new Credentials("user", Objects.requireNonNull(secret))));
     }
 
     /** Returns a fingerprint of the run. */
