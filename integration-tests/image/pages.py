@@ -19,7 +19,10 @@ def read_page(path):
 
 
 def read_runbooks(deployment):
-    """The blocks of each runbook, changed as the table on the page of a deployment tells its reader to."""
+    """The blocks of each runbook, changed as the table on the page of a deployment tells its reader to.
+
+    The result is empty if the page has no such table.
+    """
     rows = re.findall(r"(?m)^\| (`.*`) \| `(.*)` \|$", deployment.read_text())
     typed = {old: new.replace("\\|", "|") for olds, new in rows for old in re.findall("`(.*?)`", olds)}
     if not typed:
