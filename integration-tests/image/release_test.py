@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 from zipfile import ZipFile
 
 import yaml
-from containers import ETCDCTL, IMAGE, ContainerTest, output, page, wait_for
+from containers import ETCDCTL, IMAGE, REPOSITORY, ContainerTest, output, page, wait_for
 
 VERSION = IMAGE.split("-cairn.")[1]
 FIRST, SECOND = (Path(os.environ["CAIRN_RELEASES"], run) for run in ("first", "second"))
@@ -33,6 +33,15 @@ class ReleaseTest(ContainerTest):
 
     def test_two_runs_give_the_same_files(self):
         self.assertEqual((FIRST / "SHA256SUMS").read_text(), (SECOND / "SHA256SUMS").read_text())
+
+    def test_stops_before_the_build_if_no_engine_works(self):
+        for engine in "docker", "podman":
+            (self.directory / engine).symlink_to("/bin/false")
+        environment = {**os.environ, "PATH": f"{self.directory}:{os.environ['PATH']}"}
+        command = (REPOSITORY / "deploy/release", VERSION, self.directory / "files")
+        result = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+        self.assertEqual((result.returncode, result.stdout), (1, ""))
+        self.assertIn("the image needs Docker or Podman", result.stderr)
 
     def test_has_the_checksum_of_each_file(self):
         files = [path for path in FIRST.rglob("*") if path.is_file() and path.name != "SHA256SUMS"]
