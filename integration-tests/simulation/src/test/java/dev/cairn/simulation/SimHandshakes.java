@@ -3,12 +3,16 @@ package dev.cairn.simulation;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
 import dev.cairn.member.thread.Duty;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Stands for the part of the peer transport in which members present their directory IDs to each other. The server's
@@ -23,11 +27,17 @@ final class SimHandshakes {
     private final SimMember machine;
     private final DirectoryGuard guard;
 
+    /** The members of the cluster that this one joins; see {@code PeerConnections.introduce}. */
+    private final List<Member> introduced = new ArrayList<>();
+
     SimHandshakes(World world, SimProcess process, RecoveredState boot, SplittableRandom chance) throws IOException {
         this.world = world;
         this.process = process;
         scheduler = world.scheduler();
         machine = process.member();
+        if (process.cluster.view().member(machine.id()) == null) {
+            introduced.addAll(machine.storage().repairRecord().membersOf(boot.identity()));
+        }
         if (world.bug().losesDirectoryId()) {
             Files.deleteIfExists(boot.walDirectory().resolve(DirectoryIdFile.NAME));
         }
@@ -80,10 +90,13 @@ final class SimHandshakes {
     /** Stands for the requests that open streams, and for the probes. */
     private void dial() {
         scheduler.at(process.threads.awakeAt() + scheduler.random().nextLong(DIAL_NANOS_MAX), "dial", () -> {
-            List<String> urls = process.cluster.view().members().stream()
+            Cluster.View view = process.cluster.view();
+            introduced.removeIf(
+                    member -> view.member(member.id()) != null || view.removed().contains(member.id()));
+            List<String> urls = Stream.concat(view.members().stream(), introduced.stream())
                     .map(member -> member.peerUrls().get(0))
                     .toList();
-            // A member that joins learns from these peers that it was removed.
+            // A member that an operator has added has no record, and is introduced by the peers in its flags.
             for (String url : urls.isEmpty() ? machine.bootstrap().configuredPeers() : urls) {
                 SimMember other = world.names().resolve(machine, url);
                 SimProcess peer = other == null ? null : other.process();

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: with {@code --auto-join} one command line founds, joins and restarts, and never makes a second cluster. Method:
@@ -99,6 +101,28 @@ class AutoJoinTest {
             assertThat(second.logTail()).contains("root has another password");
             assertThat(group.ctlUntilDone(1, ROOT, "get", "key")).contains("value");
             assertThat(group.ctl(1, "--user=root:another", "get", "key").err()).contains("authentication failed");
+        }
+    }
+
+    /** The member crashes before its first run, or in it. Either way, its log names nobody who could tell it. */
+    @ParameterizedTest
+    @ValueSource(strings = {"repairBeforeJoin", "raftBeforeSave"})
+    void shouldJoinAgainAfterARemovalBeforeItsFirstEntry(String failPoint) {
+        try (Group group = Group.found(directory, List.of(FLAG), ours())) {
+            ServerProcess second = group.member(group.prepare(ours()));
+            second.withFlags(group.flags(1, "new", FLAG)).startWith(failPoint + "=panic");
+            assertThat(second.tryStart(LIMIT)).contains("exit code");
+            String learner = group.ctlUntilDone(0, "member", "list")
+                    .lines()
+                    .filter(line -> line.endsWith("true"))
+                    .findFirst()
+                    .orElseThrow();
+            group.changeUntilDone("member", "remove", learner.substring(0, learner.indexOf(',')));
+
+            begin(second.startWith(""));
+
+            awaitLine(second, JOINED);
+            assertVoters(group, 2);
         }
     }
 

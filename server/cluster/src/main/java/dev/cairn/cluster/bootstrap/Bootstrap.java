@@ -47,8 +47,7 @@ public final class Bootstrap {
     /**
      * The open files of a member.
      *
-     * @param introduced the members of the cluster that is joined, whose requests must be answered before the log
-     *     contains them
+     * @param introduced the members of the cluster that is joined, which the log may not contain yet
      */
     public record Result(RecoveredState state, AutoCloseable directory, List<Member> introduced) {
         /** @param random returns the ID of a new directory */
@@ -128,7 +127,7 @@ public final class Bootstrap {
             } else if (repair.step() == RepairRecord.Step.FOUNDING) {
                 result = found(config, directory, recovery, repairFiles, repair);
             } else if (directory.hasLog()) {
-                result = restart(config, directory, recovery);
+                result = restart(config, directory, recovery, repair);
             } else {
                 result = begin(config, directory, recovery, services);
             }
@@ -222,7 +221,7 @@ public final class Bootstrap {
                 .log();
     }
 
-    private static Result restart(ServerConfig config, DataDirectory directory, Recovery recovery)
+    private static Result restart(ServerConfig config, DataDirectory directory, Recovery recovery, RepairRecord record)
             throws IOException, StartException {
         if (config.discovery().isPresent() || config.discoveryUrl().isPresent()) {
             LOG.atWarn()
@@ -230,7 +229,8 @@ public final class Bootstrap {
                     .addKeyValue("wal-dir", directory.wal())
                     .log();
         }
-        return new Result(recovery.restart(), directory, List.of());
+        RecoveredState state = recovery.restart();
+        return new Result(state, directory, record.membersOf(state.identity()));
     }
 
     private static StartException withoutLog(ServerConfig config, DataDirectory directory, String found) {

@@ -50,6 +50,8 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     private final PeerTransport transport;
     /** The URLs of each peer in the transport. Confined to {@link #connectTo}. */
     private final Map<Long, List<String>> known = new HashMap<>();
+    /** The members that were introduced, and that the log has neither added nor removed yet. Confined likewise. */
+    private final List<Member> introduced = new ArrayList<>();
     /** The members whose latest request came from etcd. */
     private final Set<Long> etcdMembers = ConcurrentHashMap.newKeySet();
 
@@ -90,23 +92,32 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     }
 
     /**
-     * Sets the members of the cluster that this member joins, so that their requests can be answered before the log
-     * contains them.
+     * Connects to the members of the cluster that this member joins, although its log does not contain them yet. If the
+     * cluster has removed this member meanwhile, it sends no log, and only they can report the removal. No effect once
+     * the member has applied its own addition.
      */
     public void introduce(List<Member> members) {
-        members.forEach(member -> transport.addRemote(member.id(), member.peerUrls()));
+        Cluster.View view = cluster.view();
+        if (!members.isEmpty() && view.member(cluster.localId()) == null) {
+            introduced.addAll(members);
+            connectTo(view);
+        }
     }
 
     @Override
     public void connectTo(Cluster.View view) {
         long self = cluster.localId();
+        introduced.removeIf(
+                member -> view.member(member.id()) != null || view.removed().contains(member.id()));
+        List<Member> members = new ArrayList<>(view.members());
+        members.addAll(introduced);
         for (Long id : List.copyOf(known.keySet())) {
-            if (view.member(id) == null) {
+            if (members.stream().noneMatch(member -> member.id() == id)) {
                 known.remove(id);
                 transport.removePeer(id);
             }
         }
-        for (Member member : view.members()) {
+        for (Member member : members) {
             if (member.id() == self) {
                 continue;
             }

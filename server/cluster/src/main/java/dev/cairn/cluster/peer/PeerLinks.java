@@ -189,10 +189,7 @@ public final class PeerLinks implements AutoCloseable {
         return created;
     }
 
-    /**
-     * Sets the members of the cluster that is joined, so that their requests can be answered before the log contains
-     * them.
-     */
+    /** See {@link PeerConnections#introduce}. */
     public void introduce(List<Member> members) {
         connected().introduce(members);
     }

@@ -45,6 +45,11 @@ public record RepairRecord(Step step, RepairReason reason, MemberIdentity identi
         return reason.cause() == RepairReason.Cause.OUTDATED;
     }
 
+    /** The recorded members; none if the record is about other files than those with these IDs. */
+    public List<Member> membersOf(MemberIdentity files) {
+        return identity.equals(files) ? members : List.of();
+    }
+
     public RepairRecord at(Step next) {
         return new RepairRecord(next, reason, identity, members);
     }
