@@ -1,12 +1,14 @@
 package dev.cairn.simulation;
 
+import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs fresh seeds of all scenarios, without JUnit.
+ * Runs fresh seeds of all scenarios, without JUnit. The seconds are CPU time, so a busy machine does not shorten the
+ * search.
  *
  * <pre>
  * Search SECONDS          stops at the first failure, with exit code 1
@@ -58,10 +60,10 @@ public final class Search {
         Simulation.Scenario only = planted == null ? named(Simulation.Scenario.values(), choice) : planted.scenario();
         boolean goesOn = planted == null && !choice.isEmpty();
         SplittableRandom fresh = new SplittableRandom();
-        long start = System.nanoTime();
+        long start = cpuNanos();
         int runs = 0;
         int failures = 0;
-        while (System.nanoTime() - start < TimeUnit.SECONDS.toNanos(seconds) && (goesOn || failures == 0)) {
+        while (cpuNanos() - start < TimeUnit.SECONDS.toNanos(seconds) && (goesOn || failures == 0)) {
             long seed = fresh.nextLong(1L << 48);
             if (only != null && only != scenario(seed)) {
                 continue;
@@ -76,11 +78,16 @@ public final class Search {
                 failures++;
                 System.out.printf(
                         "FAILED seed %d, run %d, after %.1f s: %s%n",
-                        seed, runs, (System.nanoTime() - start) / 1e9, reason(e));
+                        seed, runs, (cpuNanos() - start) / 1e9, reason(e));
             }
         }
         System.out.println(runs + " runs, " + failures + " failed");
         return failures == 0;
+    }
+
+    /** A simulation runs on the thread of its caller. */
+    private static long cpuNanos() {
+        return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     }
 
     private static <T> @Nullable T named(T[] values, String name) {
