@@ -185,7 +185,12 @@ class JvmOptionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"' --version', etcd Version", "' --help', --data-dir", "utl version, etcdutl version"})
+    @CsvSource({
+        "' --version', etcd Version",
+        "' --help', --data-dir",
+        "utl version, etcdutl version",
+        "utl --version, (Cairn "
+    })
     void shouldPrintVersionAndHelpInAPodThatHasNoRoomForATool(String command, String text) throws IOException {
         Command.Result result = runInPod(2, 470, 0, command, "-XX:+PrintFlagsFinal -XX:-DisplayVMOutputToStderr");
         assertThat(result.exit()).as(result.err()).isZero();

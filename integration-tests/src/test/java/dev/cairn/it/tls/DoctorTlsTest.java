@@ -53,6 +53,9 @@ class DoctorTlsTest {
             assertThat(doctor("--endpoints=https://" + target, "--cacert=" + other))
                     .contains("does not accept its certificate");
             assertThat(doctor("--endpoints=http://" + target)).contains("it expects TLS");
+            assertThat(Etcdutl.ours("top", "--endpoints=https://" + target, "--cacert=" + other)
+                            .err())
+                    .contains("pass its authority with --cacert");
         }
     }
 

@@ -130,12 +130,19 @@ final class ClusterConnection {
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                     throw e;
                 }
-                failures.add(endpoint + ": " + reason(e.getStatus()));
+                failures.add(endpoint + ": " + reasonWithMend(endpoint, e.getStatus()));
             } finally {
                 channel.shutdownNow();
             }
         }
         throw new CommandException(String.join("; ", failures), CommandException.FAILURE);
+    }
+
+    private String reasonWithMend(String endpoint, Status failure) throws ConfigException {
+        // A status without a cause is the member's own response, so TLS has worked.
+        TlsTrouble trouble =
+                failure.getCause() == null ? TlsTrouble.NONE : TlsTrouble.of(url(endpoint), hasCertificate(), failure);
+        return (trouble == TlsTrouble.NONE ? "" : trouble.mend() + ": ") + reason(failure);
     }
 
     <R> R call(ManagedChannel channel, Function<AdminGrpc.AdminBlockingStub, R> request)

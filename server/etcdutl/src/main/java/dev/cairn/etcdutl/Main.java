@@ -2,6 +2,7 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.GoSyntax;
+import dev.cairn.config.Release;
 import dev.cairn.crypto.ProcessTls;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.files.ProcessName;
@@ -20,6 +21,7 @@ import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.List;
 import java.util.logging.LogManager;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -171,10 +173,15 @@ public final class Main implements Runnable {
         return expected ? String.valueOf(failure.getMessage()) : failure.toString();
     }
 
+    /** The output of {@code --version}, which etcd's tool lacks. The command {@code version} has only etcd's lines. */
     static final class Version implements CommandLine.IVersionProvider {
+        static final List<String> OF_ETCD =
+                List.of("etcdutl version: " + EtcdVersion.SERVER, "API version: " + EtcdVersion.API);
+
         @Override
         public String[] getVersion() {
-            return new String[] {"etcdutl version: " + EtcdVersion.SERVER, "API version: " + EtcdVersion.API};
+            return Stream.concat(OF_ETCD.stream(), Stream.of("Git SHA: " + Release.gitSha()))
+                    .toArray(String[]::new);
         }
     }
 
@@ -189,7 +196,7 @@ public final class Main implements Runnable {
         @Override
         public void run() {
             warnOfUnused(spec, unused);
-            for (String each : new Version().getVersion()) {
+            for (String each : Version.OF_ETCD) {
                 spec.commandLine().getOut().println(each);
             }
         }
