@@ -119,13 +119,7 @@ final class MemberRules {
                 FindingKind.MEMBER_REPAIRING
                         .finding(Severity.WARNING, name + " is under repair")
                         .addEvidence(member.hasReport() ? progress(cluster, member) : "it does not serve yet");
-            case NO_LEADER ->
-                cluster.leader() == 0
-                        ? null
-                        : FindingKind.MEMBER_CUT_OFF
-                                .finding(Severity.WARNING, name + " has no contact with the leader")
-                                .addEvidence(
-                                        "it knows no leader, while others follow " + cluster.name(cluster.leader()));
+            case NO_LEADER -> cluster.leader() == 0 ? null : withoutLeader(cluster, member, name);
             case UNKNOWN -> ofObstacle(cluster, member);
             case HEALTHY, UNRECOGNIZED -> null;
         };
@@ -137,6 +131,19 @@ final class MemberRules {
             finding.addEvidence("the cluster loses its quorum if one more voter fails");
         }
         return Optional.ofNullable(finding);
+    }
+
+    /** The finding for a member that knows no leader while others do. */
+    private static Finding.Builder withoutLeader(Examination cluster, MemberOverview member, String name) {
+        if (member.getId() == cluster.leader()) {
+            return FindingKind.MEMBER_CUT_OFF
+                    .finding(Severity.WARNING, name + " has stepped down as the leader")
+                    .addEvidence("the others still follow it, and will hold an election")
+                    .setAdvice("Ask again. If this recurs, check its load and its network.");
+        }
+        return FindingKind.MEMBER_CUT_OFF
+                .finding(Severity.WARNING, name + " has no contact with the leader")
+                .addEvidence("it knows no leader, while others follow " + cluster.name(cluster.leader()));
     }
 
     private static Finding.@Nullable Builder ofObstacle(Examination cluster, MemberOverview member) {

@@ -147,6 +147,14 @@ class DoctorTest {
     }
 
     @Test
+    void shouldNotSendALeaderThatHasSteppedDownToLookForItself() {
+        vitals(1).setLeader(0);
+        assertThat(only("member-cut-off", Severity.WARNING))
+                .contains("Member member1 has stepped down")
+                .doesNotContain("between it and the leader");
+    }
+
+    @Test
     void shouldNameDnsAsTheCauseOfAMissingLeader() {
         vitals(1)
                 .addLookupsBuilder()
