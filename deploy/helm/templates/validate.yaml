@@ -165,6 +165,11 @@ backup.enabled requires backup.url: backups on the members' volumes would be los
 {{- else if and .url (not .enabled) }}
 backup.url would have no effect, and no backups would be taken; set backup.enabled=true
 {{- end }}
+{{- range $name := list "interval" "uploadInterval" }}
+{{- if lt (include "etcd.seconds" (get $.Values.backup $name) | int) 1 }}
+backup.{{ $name }} must be at least 1s
+{{- end }}
+{{- end }}
 {{- end }}
 {{- with .Values.restore }}
 {{- if and (not .source) (or .toTime .toRevision .branch) }}
