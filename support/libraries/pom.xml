@@ -32,7 +32,7 @@
           <configuration>
             <doclint>all,-missing</doclint>
             <detectOfflineLinks>false</detectOfflineLinks>
-            <excludePackageNames>dev.cairn.clientcore:dev.cairn.clientcore.*:dev.cairn.remote:dev.cairn.localclient:dev.cairn.logging:dev.cairn.junit5.resolver</excludePackageNames>
+            <excludePackageNames>dev.cairn.clientcore:dev.cairn.clientcore.*:dev.cairn.remote:dev.cairn.localclient:dev.cairn.logging:dev.cairn.nativememory:dev.cairn.junit5.resolver</excludePackageNames>
             <legacyMode>true</legacyMode>
             <quiet>true</quiet>
           </configuration>

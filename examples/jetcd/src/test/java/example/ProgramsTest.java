@@ -55,6 +55,7 @@ class ProgramsTest {
                 Stream.of(System.getenv("PATH").split(File.pathSeparator))
                         .anyMatch(directory -> new File(directory, "etcdctl").canExecute()),
                 "etcdctl is not on the PATH");
+        assumeTrue(new File("../etcdctl").isDirectory(), "this project was copied without the scripts beside it");
 
         assertThat(output(etcd, "../etcdctl/" + script)).contains(expected);
     }

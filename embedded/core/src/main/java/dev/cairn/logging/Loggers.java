@@ -32,7 +32,8 @@ public final class Loggers {
     }
 
     public static Logger getLogger(String name) {
-        Logger logger = getILoggerFactory().getLogger(name);
+        // The server has etcd's name for Raft's logger. An application expects one prefix for a library.
+        Logger logger = getILoggerFactory().getLogger(name.equals("raft") ? "dev.cairn.raft" : name);
         // The audit has a thread and a queue of its own, and must know that a record is written.
         return name.equals(AuditSettings.LOGGER) ? logger : new QueuedLogger(logger, QUEUE);
     }
