@@ -39,6 +39,17 @@
   <build>
     <!-- For the jars of sources and Javadoc. This module compiles nothing. -->
     <sourceDirectory>../core/src/main/java</sourceDirectory>
+    <resources>
+      <!-- The licences that the jars of the included libraries lack. -->
+      <resource>
+        <directory>../../deploy/src/legal</directory>
+        <targetPath>META-INF/LICENSES</targetPath>
+        <includes>
+          <include>pcollections/**</include>
+          <include>protobuf-java/**</include>
+        </includes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
@@ -78,6 +89,7 @@
                     <include>org/bouncycastle/util/**</include>
                     <include>org/pcollections/**</include>
                     <include>META-INF/LICENSE*</include>
+                    <include>META-INF/LICENSES/**</include>
                     <include>META-INF/NOTICE*</include>
                     <include>META-INF/maven/**/pom.properties</include>
                     <include>META-INF/services/io.grpc.*</include>

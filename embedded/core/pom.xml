@@ -64,6 +64,20 @@
   </dependencies>
 
   <build>
+    <resources>
+      <!-- The licences that the jars of the included libraries lack. -->
+      <resource>
+        <directory>../../deploy/src/legal</directory>
+        <targetPath>META-INF/LICENSES</targetPath>
+        <includes>
+          <include>asm/**</include>
+          <include>jnr-x86asm/**</include>
+          <include>native/**</include>
+          <include>pcollections/**</include>
+          <include>protobuf-java/**</include>
+        </includes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
@@ -122,6 +136,7 @@
                     <include>org/pcollections/**</include>
                     <include>org/yaml/**</include>
                     <include>META-INF/LICENSE*</include>
+                    <include>META-INF/LICENSES/**</include>
                     <include>META-INF/NOTICE*</include>
                     <include>META-INF/maven/**/pom.properties</include>
                     <include>META-INF/services/io.grpc.*</include>
@@ -238,6 +253,7 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <manifestEntries>
                     <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+                    <Implementation-Version>${project.version}</Implementation-Version>
                     <Class-Path>../../${client.directory}/cairn-client-${project.version}.jar</Class-Path>
                   </manifestEntries>
                 </transformer>

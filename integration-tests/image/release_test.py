@@ -93,6 +93,20 @@ class ReleaseTest(ContainerTest):
         self.assertEqual(shipped - listed, set())
         self.assertNotIn("junit-jupiter", listed)
 
+    def test_has_the_licence_of_each_library(self):
+        """Cairn's own LICENSE is the Apache License, and MIT-0 needs no notice. One text serves a whole group."""
+        texts = os.listdir(self.unpack() / "legal")
+        components = json.loads((FIRST / f"cairn-{VERSION}.cdx.json").read_text())["components"]
+        covered = {component["group"] for component in components if component["name"] in texts}
+        self.assertEqual([
+            component["name"] for component in components
+            if component["group"] not in covered | {"dev.cairn"}
+            and not re.search("Apache-2.0|MIT-0", json.dumps(component["licenses"]))
+        ], [])
+
+    def test_dates_the_changelog(self):
+        self.assertRegex((self.unpack() / "CHANGELOG.md").read_text(), rf"(?m)^## {VERSION}, \d{{4}}-\d\d-\d\d$")
+
     def test_has_sources_and_javadoc_of_each_library(self):
         names = {
             "client": "client/EtcdClient",

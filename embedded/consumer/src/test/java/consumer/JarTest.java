@@ -71,6 +71,16 @@ class JarTest {
         }
     }
 
+    @Test
+    void shouldHaveTheLicencesOfItsLibrariesAndItsVersion() throws Exception {
+        try (JarFile embedded = new JarFile(locationOf(EmbeddedEtcd.class));
+                JarFile client = new JarFile(locationOf(EtcdClient.class))) {
+            assertThat(embedded.getEntry("META-INF/LICENSES/native/LICENSE")).isNotNull();
+            assertThat(client.getEntry("META-INF/LICENSES/protobuf-java/LICENSE")).isNotNull();
+        }
+        assertThat(EmbeddedEtcd.class.getPackage().getImplementationVersion()).isNotEmpty();
+    }
+
     /** embedded/check copies the program from the manual. */
     @Test
     void shouldRunTheFirstExampleWithTheClientAndSlf4jAlone() throws Exception {
@@ -160,6 +170,21 @@ class JarTest {
         assertThat(output.lines().filter(line -> line.startsWith("WARN")))
                 .isNotEmpty()
                 .allMatch(line -> line.contains("backup") && line.contains("does not exist"));
+    }
+
+    @Test
+    void shouldLogUnderOnePrefix() throws Exception {
+        String output = java("-cp", CLASS_PATH, "consumer.Probe", "loggers");
+        assertThat(output.lines().filter(line -> line.startsWith("logger ")))
+                .anyMatch(line -> line.endsWith(".raft"))
+                .allMatch(line -> line.startsWith("logger dev.cairn."));
+    }
+
+    @Test
+    void shouldNameTheModuleThatADataDirectoryNeeds(@TempDir Path directory) {
+        String modules = "--limit-modules=java.se,jdk.management";
+        assertThatThrownBy(() -> java(modules, "-cp", CLASS_PATH, "consumer.Probe", "disk", directory.toString()))
+                .hasMessageContaining("needs the JDK's module jdk.unsupported");
     }
 
     @Test

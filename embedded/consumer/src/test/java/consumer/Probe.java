@@ -30,6 +30,7 @@ public final class Probe {
             case "times" -> times(Integer.parseInt(arguments[1]));
             case "resets" -> resets();
             case "warnings" -> Warnings.print();
+            case "loggers" -> LoggerNames.print();
             case "refusal" -> refusal();
             case "unclosed" -> System.out.println(EmbeddedEtcd.start());
             default -> throw new IllegalArgumentException(arguments[0]);
