@@ -107,7 +107,7 @@ public final class PeerTransport implements AutoCloseable {
      * Makes it possible to answer a member that is not a peer yet. No effect if the member is known, or if there are
      * too many such members.
      */
-    public void addRemote(long id, List<String> urls) {
+    void addRemote(long id, List<String> urls) {
         if (id == Message.NONE || id == config.localId() || peer(id) != null || remotes.containsKey(id)) {
             return;
         }
