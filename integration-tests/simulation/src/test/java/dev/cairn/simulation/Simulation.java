@@ -647,6 +647,8 @@ final class Simulation {
         slowDisks.clear();
         stoppedDisks.clear();
         for (SimMember member : members()) {
+            // The syncs that a slow disk has accepted keep their durations.
+            disturbedFor(member.disk().freeAt() - now());
             restart(member);
         }
     }
