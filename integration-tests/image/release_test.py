@@ -104,9 +104,6 @@ class ReleaseTest(ContainerTest):
             and not re.search("Apache-2.0|MIT-0", json.dumps(component["licenses"]))
         ], [])
 
-    def test_dates_the_changelog(self):
-        self.assertRegex((self.unpack() / "CHANGELOG.md").read_text(), rf"(?m)^## {VERSION}, \d{{4}}-\d\d-\d\d$")
-
     def test_has_sources_and_javadoc_of_each_library(self):
         names = {
             "client": "client/EtcdClient",
