@@ -28,7 +28,10 @@ final class Operator {
         DELETE_VOLUME,
         /** A member has recognized that its volume is a copy from before the cluster grew. */
         DELETE_COPY,
-        /** The others need a machine that is no longer listed: it has joined after the trim, or may have founded. */
+        /**
+         * The others need a machine that is no longer listed. It has joined after the trim, may have founded, or has the
+         * only data.
+         */
         GROW_AGAIN
     }
 
@@ -87,7 +90,7 @@ final class Operator {
         }
         if (hasUntrimmedMember() && simulation.anyLeader() != null) {
             apply(Remedy.TRIM, () -> set.resize(set.size(), () -> {}));
-        } else if (hasUntrimmedMember() || awaitsWitness()) {
+        } else if (hasUntrimmedMember() || awaitsWitness() || hasStoppedAllWithData()) {
             apply(Remedy.GROW_AGAIN, () -> set.resize(set.machines().size(), () -> {}));
         }
     }
@@ -106,6 +109,16 @@ final class Operator {
 
     private boolean awaitsWitness() {
         return set.listed().stream().map(SimMember::supervision).anyMatch(main -> main != null && main.awaitsWitness());
+    }
+
+    /** The list was shortened while its remaining machines were empty, and they still wait for the stopped ones. */
+    private boolean hasStoppedAllWithData() {
+        return world.clusters().hasServed()
+                && newestProcess() == null
+                && set.listed().stream()
+                        .filter(SimMember::hasOutdatedFlags)
+                        .map(SimMember::supervision)
+                        .anyMatch(main -> main != null && main.awaitsEmptyPeer());
     }
 
     private void apply(Remedy remedy, Runnable action) {

@@ -185,6 +185,10 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         return listening && waitingFor().contains("earlier --initial-cluster");
     }
 
+    boolean awaitsEmptyPeer() {
+        return listening && waitingFor().contains("has not answered that it is empty");
+    }
+
     boolean suspectsOldCopy() {
         return listening && waitingFor().contains("has only run alone");
     }
