@@ -132,24 +132,32 @@ public final class ConnectionMemory {
         return bytes <= PortMemory.USUAL_BODY_BYTES || bytes <= port.requests.account.capacity();
     }
 
+    /** The socket is closed. Nothing more is admitted, but the bytes count until the protocol has dropped them. */
+    void retire() {
+        closed = true;
+        retireShares();
+    }
+
     /** Returns all bytes. Afterwards, nothing is counted and nothing is admitted. Idempotent. */
     public void close() {
         closed = true;
-        closeShares();
-        List.copyOf(ticketed).forEach(Reservation::release);
-    }
-
-    /** Thread-safe. The tickets are released when the event loop closes the connection. */
-    void evict() {
-        report(OverloadListener.Loss.CONNECTION);
-        closeShares();
-        disconnect.run();
-    }
-
-    private void closeShares() {
         streams.close();
         requests.close();
         responses.close();
+        List.copyOf(ticketed).forEach(Reservation::release);
+    }
+
+    /** Thread-safe. The bytes and tickets are released when the event loop closes the connection. */
+    void evict() {
+        report(OverloadListener.Loss.CONNECTION);
+        retireShares();
+        disconnect.run();
+    }
+
+    private void retireShares() {
+        streams.retire();
+        requests.retire();
+        responses.retire();
     }
 
     void report(OverloadListener.Loss loss) {

@@ -17,6 +17,7 @@ import java.util.function.LongSupplier;
  *
  * <p>A connection that holds at most {@link #LIGHT_BYTES} is exempt. If such connections push the account far beyond
  * its limit, the connection that holds the most is closed. Refusing newcomers would let one client keep all others out.
+ * Its bytes stay counted until its event loop has dropped them, because the heap has no room for them twice.
  */
 final class FairShares {
     static final int LIGHT_BYTES = 64 << 10;
@@ -34,7 +35,7 @@ final class FairShares {
         this.admittedBytes = admittedBytes;
     }
 
-    /** @param evict closes the share and its connection; called on any thread */
+    /** @param evict retires the share at once, and closes its connection soon; called on any thread */
     Share open(Runnable evict) {
         Share share = new Share(evict);
         shares.add(share);
@@ -59,9 +60,18 @@ final class FairShares {
         while (account.used() > ceiling && account.used() - admittedBytes.getAsLong() > ceiling) {
             Share largest = null;
             long sum = 0;
+            long retiredBytes = 0;
             for (Share each : shares) {
-                sum += each.bytes();
-                largest = largest == null || each.bytes() > largest.bytes() ? each : largest;
+                if (each.retired) {
+                    retiredBytes += each.bytes();
+                } else {
+                    sum += each.bytes();
+                    largest = largest == null || each.bytes() > largest.bytes() ? each : largest;
+                }
+            }
+            if (account.used() - admittedBytes.getAsLong() - retiredBytes <= ceiling) {
+                // The connections that are closing already will free enough.
+                return;
             }
             if (largest == null || sum < account.limit() / 2) {
                 // The account has other users, and closing connections would not help.
@@ -71,10 +81,11 @@ final class FairShares {
         }
     }
 
-    /** What one connection holds. Only its event loop adds to it; any thread may read and close it. */
+    /** What one connection holds. Only its event loop adds to it; any thread may read and retire it. */
     final class Share {
         private final Runnable evict;
         private final AtomicLong held = new AtomicLong();
+        private volatile boolean retired;
 
         private Share(Runnable evict) {
             this.evict = evict;
@@ -99,6 +110,9 @@ final class FairShares {
 
         /** Counts the bytes, unless they have to be refused. See {@link #isCrowded} for the exempt bytes. */
         boolean tryTake(long bytes, long exemptBytes) {
+            if (retired) {
+                return false;
+            }
             long own = bytes() - exemptBytes;
             if (own + bytes > LIGHT_BYTES
                     && own >= REFUSAL_FACTOR * (account.reserve() - account.used())
@@ -107,14 +121,17 @@ final class FairShares {
             }
             add(bytes);
             enforceLimit();
-            return held.get() != CLOSED;
+            return !retired;
         }
 
         /** Counts bytes that cannot be refused. If they do not fit, this connection or another one is closed. */
         void take(long bytes) {
             add(bytes);
             enforceLimit();
-            if (bytes() > LIGHT_BYTES && account.used() > account.reserve() && room() < -account.reserve()) {
+            if (!retired
+                    && bytes() > LIGHT_BYTES
+                    && account.used() > account.reserve()
+                    && room() < -account.reserve()) {
                 evict.run();
             }
         }
@@ -123,8 +140,14 @@ final class FairShares {
             add(-bytes);
         }
 
+        /** The connection is about to close. The share admits nothing more, but still counts. Idempotent. */
+        void retire() {
+            retired = true;
+        }
+
         /** Returns all bytes. Afterwards, the share counts nothing and admits nothing. Idempotent. */
         void close() {
+            retire();
             shares.remove(this);
             account.release(Math.max(0, held.getAndSet(CLOSED)));
         }

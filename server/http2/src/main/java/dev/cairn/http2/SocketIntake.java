@@ -55,7 +55,21 @@ public final class SocketIntake extends ChannelDuplexHandler {
         this.opening = share.arriving();
         channel.config().setRecvByteBufAllocator(sizes);
         channel.pipeline().addFirst(this);
-        channel.closeFuture().addListener(closed -> share.close());
+        channel.closeFuture().addListener(closed -> onClosed());
+    }
+
+    private void onClosed() {
+        if (channel.isRegistered()) {
+            share.retire();
+        } else {
+            share.close();
+        }
+    }
+
+    /** Netty removes the first handler last, when the protocol has ended its streams and dropped its buffers. */
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        share.close();
     }
 
     /** Adds the handler to a new connection. */

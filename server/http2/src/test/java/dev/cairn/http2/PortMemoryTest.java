@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
@@ -218,14 +223,53 @@ class PortMemoryTest {
 
     @Test
     void shouldNeverRefuseAConnectionThatHoldsLittle() {
+        Map<String, ConnectionMemory> greedy = new HashMap<>();
         for (int i = 0; i < 500; i++) {
-            fill(open("greedy").standing());
+            fill(greedy.computeIfAbsent("greedy " + i, this::open).standing());
+            closed.forEach(name -> greedy.get(name).close());
             assertThat(memory.bytesTaken())
                     .isLessThanOrEqualTo(
                             LIMIT + plan.account(MemoryUse.CONNECTIONS).reserve() / 2);
         }
         assertThat(open("polite").standing().tryResize(8 << 10)).isTrue();
-        assertThat(closed).containsOnly("greedy");
+        assertThat(closed).isNotEmpty().isSubsetOf(greedy.keySet());
+    }
+
+    /** The event loop of an evicted connection may be busy. Until it runs, the buffers are still in the heap. */
+    @Test
+    void shouldNotHandOutTheBytesOfAnEvictedConnectionBeforeItIsClosed() {
+        ConnectionMemory evicted = open("evicted");
+        ConnectionMemory other = open("other");
+        evicted.arriving().resize(2 * LIMIT);
+        assertThat(closed).containsExactly("evicted");
+        assertThat(evicted.standing().tryResize(1)).isFalse();
+
+        assertThat(other.arriving().tryResize(1000)).isTrue();
+        assertThat(other.arriving().tryResize(LONG)).isFalse();
+        evicted.close();
+        assertThat(other.arriving().tryResize(LONG)).isTrue();
+        assertThat(closed).containsExactly("evicted");
+    }
+
+    @Test
+    void shouldCountAClosedConnectionUntilItsProtocolHasEndedItsStreams() {
+        List<Long> counted = new ArrayList<>();
+        EmbeddedChannel channel = new EmbeddedChannel(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelInactive(ChannelHandlerContext ctx) {
+                counted.add(memory.bytesTaken());
+            }
+        });
+        SocketIntake.takeOver(channel, () -> memory).memory().standing().resize(LONG);
+
+        channel.close();
+
+        assertThat(counted).containsExactly((long) LONG + PortMemory.CONNECTION_BYTES);
+        assertThat(memory.bytesTaken()).isZero();
+        SocketIntake.takeOver(channel, () -> memory);
+        assertThat(memory.bytesTaken())
+                .as("after a protocol has begun too late")
+                .isZero();
     }
 
     @Test
