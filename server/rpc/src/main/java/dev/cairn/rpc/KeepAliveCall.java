@@ -13,18 +13,22 @@ import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
+import dev.cairn.rpc.EarlyRenewals.Early;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One keep-alive stream: one response per request, in order. While a renewal has to wait, up to
  * {@value #READ_AHEAD_MAX} further ones are read. On the leader their leases are extended at once, so that they do not
- * expire in the queue. Thread-safe.
+ * expire in the queue. A follower forwards the next ones as {@link EarlyRenewals}. Thread-safe.
  */
 final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     private static final int READ_AHEAD_MAX = 1024;
@@ -34,6 +38,7 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
 
     private final LeaseRenewals renewals;
     private final LeaderLessor leader;
+    private final EarlyRenewals earlyRenewals;
     private final ResponseHeaders headers;
     private final Access access;
     private final Credentials caller;
@@ -47,9 +52,9 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
 
     private final Object lock = new Object();
 
-    /** What remains to be done for each request without an answer. The first one is in progress. */
+    /** The requests without an answer. The first one is in progress. */
     @GuardedBy("lock")
-    private final Queue<Runnable> turns = new ArrayDeque<>();
+    private final Queue<Turn> turns = new ArrayDeque<>();
 
     @GuardedBy("lock")
     private boolean paused;
@@ -59,11 +64,13 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
 
     KeepAliveCall(
             LeaderLessor leader,
+            EarlyRenewals earlyRenewals,
             LeaseRenewals renewals,
             ResponseHeaders headers,
             Access access,
             ServerCallStreamObserver<LeaseKeepAliveResponse> call) {
         this.leader = leader;
+        this.earlyRenewals = earlyRenewals;
         this.renewals = renewals;
         this.headers = headers;
         this.access = access;
@@ -82,11 +89,11 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
                 Operation.LEASE_KEEP_ALIVE,
                 request,
                 caller,
-                Completion.of(who -> admit(request.getID()), error -> enqueue(() -> refuse(error))));
+                Completion.of(who -> admit(request.getID()), error -> enqueue(new Turn(request.getID(), error))));
     }
 
     private void admit(long lease) {
-        if (!enqueue(() -> RENEWING.execute(() -> renew(lease)))) {
+        if (!enqueue(new Turn(lease, null))) {
             renewals.extend(lease);
         }
         boolean readsOn;
@@ -100,20 +107,20 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     /** Returns whether the turn has begun at once. */
-    private boolean enqueue(Runnable turn) {
+    private boolean enqueue(Turn turn) {
         boolean first;
         synchronized (lock) {
             first = turns.isEmpty();
             turns.add(turn);
         }
         if (first) {
-            turn.run();
+            begin(turn);
         }
         return first;
     }
 
     private void beginNextTurn() {
-        Runnable next;
+        Turn next;
         boolean resumes;
         synchronized (lock) {
             turns.remove();
@@ -125,8 +132,40 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
             call.request(1);
         }
         if (next != null) {
-            next.run();
+            begin(next);
         }
+    }
+
+    private void begin(Turn turn) {
+        Early early = turn.early;
+        if (turn.refusal != null) {
+            refuse(turn.refusal);
+        } else if (early != null && early.isFresh()) {
+            forwardNextTurns();
+            early.await(answering(turn.lease));
+        } else {
+            RENEWING.execute(() -> renew(turn.lease));
+        }
+    }
+
+    /** Forwards the renewals that follow the one in progress, unless they have been forwarded recently. */
+    private void forwardNextTurns() {
+        List<Early> created = new ArrayList<>();
+        synchronized (lock) {
+            for (Turn turn :
+                    turns.stream().skip(1).limit(EarlyRenewals.IN_FLIGHT_MAX).toList()) {
+                Early early = turn.early;
+                if (turn.refusal == null && (early == null || !early.isFresh())) {
+                    early = earlyRenewals.tryCreate(turn.lease);
+                    if (early == null) {
+                        break;
+                    }
+                    turn.early = early;
+                    created.add(early);
+                }
+            }
+        }
+        created.forEach(Early::send);
     }
 
     @Override
@@ -151,10 +190,15 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
 
     private void handle(long lease, Renewal renewal) {
         if (renewal.state() == Renewal.State.NOT_PRIMARY) {
-            leader.renew(lease, Completion.of(ttlSeconds -> answer(lease, ttlSeconds), this::refuse));
+            leader.renew(lease, answering(lease));
+            forwardNextTurns();
         } else {
             answer(lease, renewal.ttlSeconds());
         }
+    }
+
+    private Completion<Long> answering(long lease) {
+        return Completion.of(ttlSeconds -> answer(lease, ttlSeconds), this::refuse);
     }
 
     private void refuse(EtcdError error) {
@@ -176,6 +220,23 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
             do {
                 beginNextTurn();
             } while (answered.decrementAndGet() > 0);
+        }
+    }
+
+    /** A request that waits for the responses to the earlier ones. */
+    private static final class Turn {
+        final long lease;
+
+        /** Why the caller may not renew the lease, if it may not. */
+        final @Nullable EtcdError refusal;
+
+        /** Written under the lock, and no longer once the turn is the first. */
+        @Nullable
+        Early early;
+
+        Turn(long lease, @Nullable EtcdError refusal) {
+            this.lease = lease;
+            this.refusal = refusal;
         }
     }
 }

@@ -58,6 +58,7 @@ public final class LeaseService {
     private final AttachedKeys attachedKeys;
     private final LeaseRenewals renewals;
     private final LeaderLessor leader;
+    private final EarlyRenewals earlyRenewals;
     private final Proposer proposer;
     private final ReadGate reads;
     private final WriteAdmission admission;
@@ -92,6 +93,7 @@ public final class LeaseService {
         this.attachedKeys = AttachedKeys.of(lessor);
         this.renewals = renewals;
         this.leader = leader;
+        this.earlyRenewals = new EarlyRenewals(leader, renewals.clock());
         this.proposer = proposer;
         this.reads = reads;
         this.admission = admission;
@@ -144,7 +146,8 @@ public final class LeaseService {
 
     StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> call) {
         return new KeepAliveCall(
-                leader, renewals, headers, access, (ServerCallStreamObserver<LeaseKeepAliveResponse>) call);
+                leader, earlyRenewals, renewals, headers, access, (ServerCallStreamObserver<LeaseKeepAliveResponse>)
+                        call);
     }
 
     void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {

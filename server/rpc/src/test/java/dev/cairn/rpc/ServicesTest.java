@@ -75,11 +75,13 @@ import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -98,6 +100,7 @@ class ServicesTest {
     private final ResponseHeaders headers = new ResponseHeaders(9, SELF, () -> 3, store::currentRevision);
     private final ReadGate reads = read -> read.complete(1L);
     private ReadGate quorum = reads;
+    private BiConsumer<Long, Completion<Long>> forwarding = (lease, then) -> then.complete(LEADERS_TTL);
     private NanoClock clock = System::nanoTime;
 
     private final FakeStatus status = followerStatus();
@@ -167,6 +170,101 @@ class ServicesTest {
         assertThat(call.responses).extracting(LeaseKeepAliveResponse::getID).isSorted();
         assertThat(call.requested).isEqualTo(sent + 1);
         assertThat(call.status).isEqualTo(Status.OK);
+    }
+
+    @Test
+    void shouldForwardSeveralRenewalsOfAStreamAtOnceAndAnswerInOrder() {
+        List<Runnable> forwarded = holdForwardedRenewals();
+        var call = sendRenewals(follower(), 100);
+        forwarded.remove(0).run();
+
+        int roundTrips = 0;
+        while (!forwarded.isEmpty()) {
+            roundTrips++;
+            List<Runnable> inFlight = new ArrayList<>(forwarded);
+            forwarded.clear();
+            Collections.reverse(inFlight);
+            inFlight.forEach(Runnable::run);
+        }
+
+        assertThat(roundTrips).isLessThanOrEqualTo(4);
+        assertThat(call.responses)
+                .extracting(LeaseKeepAliveResponse::getID)
+                .hasSize(100)
+                .isSorted();
+        assertThat(call.responses).allMatch(response -> response.getTTL() == 10 * response.getID());
+        assertThat(call.status).isEqualTo(Status.OK);
+    }
+
+    @Test
+    void shouldBoundTheEarlyRenewalsOfAllStreamsTogether() {
+        List<Runnable> forwarded = holdForwardedRenewals();
+        BindableService follower = follower();
+        sendRenewals(follower, 100);
+        sendRenewals(follower, 100);
+
+        forwarded.remove(0).run();
+        forwarded.remove(0).run();
+
+        assertThat(forwarded).as("the early ones, and the first of each stream").hasSize(32 + 2);
+    }
+
+    @Test
+    void shouldRepeatAnEarlyRenewalWhoseResultHasWaitedLong() {
+        List<Runnable> forwarded = holdForwardedRenewals();
+        clock = () -> 0;
+        var call = sendRenewals(follower(), 4);
+        forwarded.remove(0).run();
+        Runnable slow = forwarded.remove(0);
+        forwarded.remove(0).run();
+        forwarded.remove(0).run();
+
+        clock = () -> TimeUnit.SECONDS.toNanos(5);
+        slow.run();
+
+        assertThat(call.responses).extracting(LeaseKeepAliveResponse::getID).containsExactly(1L, 2L);
+        assertThat(forwarded).hasSize(2);
+        List.copyOf(forwarded).forEach(Runnable::run);
+        assertThat(call.responses).extracting(LeaseKeepAliveResponse::getID).containsExactly(1L, 2L, 3L, 4L);
+    }
+
+    @Test
+    void shouldEndAStreamInTheTurnOfAnEarlyRenewalThatHasFailed() {
+        List<Completion<Long>> forwarded = new ArrayList<>();
+        forwarding = (lease, then) -> forwarded.add(then);
+        var call = sendRenewals(follower(), 4);
+        forwarded.get(0).complete(10L);
+
+        forwarded.get(3).complete(10L);
+        forwarded.get(2).fail(EtcdError.TIMEOUT);
+        assertThat(call.status).isNull();
+        forwarded.get(1).complete(10L);
+
+        assertThat(call.responses).extracting(LeaseKeepAliveResponse::getID).containsExactly(1L, 2L);
+        assertThat(call.status).extracting(Status::getDescription).isEqualTo(EtcdError.TIMEOUT.message());
+    }
+
+    /** Returns the list to which each forwarded renewal adds its response, whose TTL is ten times the lease's ID. */
+    private List<Runnable> holdForwardedRenewals() {
+        List<Runnable> forwarded = new ArrayList<>();
+        forwarding = (lease, then) -> forwarded.add(() -> then.complete(10 * lease));
+        return forwarded;
+    }
+
+    private BindableService follower() {
+        return leases(new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), 0))::bind;
+    }
+
+    /** Renews the leases from 1 to the count on a new stream, and ends it. */
+    private static RecordedCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> sendRenewals(
+            BindableService service, int count) {
+        var call = new RecordedCall<>(LeaseGrpc.getLeaseKeepAliveMethod());
+        var listener = CalledService.start(service, call, new Metadata());
+        for (int lease = 1; lease <= count; lease++) {
+            listener.onMessage(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+        }
+        listener.onHalfClose();
+        return call;
     }
 
     /** The read gate completes many reads in one task, so an exception would leave all later ones unanswered. */
@@ -485,11 +583,11 @@ class ServicesTest {
                 false);
     }
 
-    /** A leader that returns the same TTL for every lease. */
-    private static final class Leader implements LeaderLessor {
+    /** A leader that returns the same TTL for every lease, unless a test replaces {@link #forwarding}. */
+    private final class Leader implements LeaderLessor {
         @Override
         public void renew(long lease, Completion<Long> completion) {
-            completion.complete(LEADERS_TTL);
+            forwarding.accept(lease, completion);
         }
 
         @Override

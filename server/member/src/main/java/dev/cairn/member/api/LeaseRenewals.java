@@ -60,6 +60,11 @@ public final class LeaseRenewals {
         this.timeouts = new DelayedTasks(clock, timeout);
     }
 
+    /** The clock on which leases expire. */
+    public NanoClock clock() {
+        return clock;
+    }
+
     /** Completes with RENEWED, UNKNOWN or NOT_PRIMARY. Fails as a read or a proposal does, but not by a new leader. */
     public void renew(long lease, Completion<Renewal> then) {
         extend(lease);
