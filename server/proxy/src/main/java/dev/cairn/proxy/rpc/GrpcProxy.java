@@ -104,7 +104,7 @@ public final class GrpcProxy implements AutoCloseable {
         if (namespace != null) {
             kv = new NamespacedKv(kv, namespace);
         }
-        Renewals renewals = new Renewals(members.of(Traffic.RENEWALS));
+        Renewals renewals = new Renewals(members.of(Traffic.RENEWALS), memory.heapBytes());
         RegisteredProxies proxies = null;
         if (!settings.prefix().isEmpty()) {
             ProxyNames.ProxyAddress place = new ProxyNames.ProxyAddress(settings.advertised(), ProxyNames.host());
@@ -248,6 +248,7 @@ public final class GrpcProxy implements AutoCloseable {
         }
         interceptors.add(new Caller.ServerSide());
         interceptors.add(meter);
+        interceptors.add(new MemberCallMemory());
         return new ClientPort.Content(services, interceptors, calls, clientHandlers, metricsHandlers);
     }
 

@@ -20,6 +20,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,7 +94,8 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
 
     /**
      * One client's stream of renewals. Confined to the event loop of the client's connection. Requests are accepted
-     * while fewer than {@link #OPEN_MAX} responses are pending.
+     * while fewer than {@link #OPEN_MAX} responses are pending. Responses are sent as they arrive, but a failure waits
+     * for those of all earlier requests, so that the client can tell which renewal has failed.
      */
     private static final class ClientRenewals implements StreamObserver<LeaseKeepAliveRequest> {
         private static final int OPEN_MAX = 1024;
@@ -101,7 +104,7 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
         private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
         private final Caller caller;
         private final Deque<LeaseKeepAliveResponse> responded = new ArrayDeque<>();
-        private int open;
+        private final Set<Request> unanswered = new LinkedHashSet<>();
         private boolean requested;
         private boolean closed;
         private boolean lastRequest;
@@ -115,12 +118,16 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
         void begin() {
             call.disableAutoRequest();
             call.setOnReadyHandler(this::send);
-            call.setOnCancelHandler(() -> closed = true);
+            call.setOnCancelHandler(this::close);
             takeNext();
         }
 
+        private int open() {
+            return unanswered.size() + responded.size();
+        }
+
         private void takeNext() {
-            if (!requested && !closed && open < OPEN_MAX) {
+            if (!requested && !closed && open() < OPEN_MAX) {
                 requested = true;
                 call.request(1);
             }
@@ -129,31 +136,21 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
         @Override
         public void onNext(LeaseKeepAliveRequest request) {
             requested = false;
-            open++;
-            renewals.renew(caller, request.getID(), new Renewals.Waiting() {
-                @Override
-                public void renewed(LeaseKeepAliveResponse response) {
-                    caller.execute(() -> {
-                        responded.add(response);
-                        send();
-                    });
-                }
-
-                @Override
-                public void failed(Status status) {
-                    caller.execute(() -> fail(status));
-                }
-            });
+            Request pending = new Request();
+            unanswered.add(pending);
+            pending.withdraw = renewals.renew(caller, request.getID(), pending);
             takeNext();
         }
 
         private void send() {
             while (!closed && !responded.isEmpty() && call.isReady()) {
                 call.onNext(responded.remove());
-                open--;
             }
-            if (lastRequest && open == 0 && !closed) {
-                closed = true;
+            Status failure = unanswered.isEmpty() ? null : unanswered.iterator().next().failure;
+            if (failure != null && responded.isEmpty()) {
+                fail(failure);
+            } else if (lastRequest && open() == 0 && !closed) {
+                close();
                 call.onCompleted();
             }
             takeNext();
@@ -161,14 +158,20 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
 
         void fail(Status status) {
             if (!closed) {
-                closed = true;
+                close();
                 call.onError(status.asRuntimeException());
             }
         }
 
+        private void close() {
+            closed = true;
+            unanswered.forEach(pending -> pending.withdraw.run());
+            unanswered.clear();
+        }
+
         @Override
         public void onError(Throwable error) {
-            closed = true;
+            close();
         }
 
         @Override
@@ -176,6 +179,29 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
             lastRequest = true;
             requested = true;
             send();
+        }
+
+        private final class Request implements Renewals.Waiting {
+            private Runnable withdraw = () -> {};
+            private @Nullable Status failure;
+
+            @Override
+            public void renewed(LeaseKeepAliveResponse response) {
+                caller.execute(() -> {
+                    if (unanswered.remove(this)) {
+                        responded.add(response);
+                        send();
+                    }
+                });
+            }
+
+            @Override
+            public void failed(Status status) {
+                caller.execute(() -> {
+                    failure = status;
+                    send();
+                });
+            }
         }
     }
 }

@@ -7,30 +7,54 @@ import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Renews leases. Requests that arrive while a renewal of their lease is in flight share the next one. They cannot share
- * that one, because a client counts the TTL from its own request. Thread-safe. Renewals in flight are bounded by the
- * client streams; one that is not answered within {@link #LIMIT_SECONDS} fails.
+ * that one, because a client counts the TTL from its own request. Thread-safe.
+ *
+ * <p>A call to a member takes kilobytes, and one stream of a client can ask for a thousand of them. So the renewals in
+ * flight have a limit, and further leases wait in order. A renewal that is not answered within {@link #LIMIT_SECONDS}
+ * fails.
  */
 final class Renewals {
     static final int LIMIT_SECONDS = 10;
 
+    /** The proxy has one renewal in flight for this much of its heap, so they take about two percent of it. */
+    static final int HEAP_BYTES_PER_RENEWAL = 128 << 10;
+
     private final LeaseGrpc.LeaseStub members;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final long inFlightMax;
+    private final Object lock = new Object();
 
-    /** For each lease with a renewal in flight, the requests that wait for the next one. */
+    /** For each lease that is due or in flight, the requests that wait for its next renewal. */
     @GuardedBy("lock")
-    private final Map<Lease, List<Waiting>> inFlight = new HashMap<>();
+    private final Map<Lease, Set<Waiting>> waiting = new HashMap<>();
 
-    private record Lease(long id, String token) {}
+    @GuardedBy("lock")
+    private final Queue<Lease> due = new ArrayDeque<>();
+
+    @GuardedBy("lock")
+    private int inFlight;
+
+    /** The unfinished runs of {@link #sendDue}. Keeps a run of calls that fail at once from nesting. */
+    private final AtomicInteger sending = new AtomicInteger();
+
+    /** @param caller is not bound to a connection */
+    private record Lease(long id, Caller caller) {}
+
+    private record Renewal(Lease lease, Set<Waiting> sharing) {}
 
     /** Called once, on the event loop of the member's connection. */
     interface Waiting {
@@ -39,58 +63,86 @@ final class Renewals {
         void failed(Status status);
     }
 
-    Renewals(Channel channel) {
+    Renewals(Channel channel, long heapBytes) {
         members = LeaseGrpc.newStub(channel);
+        inFlightMax = Math.max(1, heapBytes / HEAP_BYTES_PER_RENEWAL);
     }
 
-    /** Renews a lease on behalf of a caller. */
-    void renew(Caller caller, long id, Waiting waiting) {
-        Lease lease = new Lease(id, caller.token());
-        lock.lock();
-        try {
-            List<Waiting> next = inFlight.putIfAbsent(lease, new ArrayList<>());
-            if (next != null) {
-                next.add(waiting);
-                return;
+    /** Renews a lease on behalf of a caller. Returns the task that withdraws the request; an outcome may still follow. */
+    Runnable renew(Caller caller, long id, Waiting request) {
+        Lease lease = new Lease(id, caller.shared());
+        Set<Waiting> sharing;
+        synchronized (lock) {
+            if (!waiting.containsKey(lease)) {
+                due.add(lease);
             }
-        } finally {
-            lock.unlock();
+            sharing = waiting.computeIfAbsent(lease, unknown -> new LinkedHashSet<>());
+            sharing.add(request);
         }
-        send(caller.shared(), lease, List.of(waiting));
+        sendDue();
+        return () -> {
+            synchronized (lock) {
+                sharing.remove(request);
+            }
+        };
+    }
+
+    private void sendDue() {
+        if (sending.getAndIncrement() == 0) {
+            do {
+                for (Renewal next = takeDue(); next != null; next = takeDue()) {
+                    send(next);
+                }
+            } while (sending.decrementAndGet() > 0);
+        }
+    }
+
+    /** Returns the next renewal, which is then in flight, or null if none may be sent now. */
+    private @Nullable Renewal takeDue() {
+        synchronized (lock) {
+            while (inFlight < inFlightMax && !due.isEmpty()) {
+                Lease lease = due.remove();
+                Set<Waiting> sharing = Objects.requireNonNull(waiting.remove(lease));
+                if (!sharing.isEmpty()) {
+                    waiting.put(lease, new LinkedHashSet<>());
+                    inFlight++;
+                    return new Renewal(lease, sharing);
+                }
+            }
+            return null;
+        }
     }
 
     /** Sends one request on a stream of its own, which costs no more than a unary call. */
-    private void send(Caller caller, Lease lease, List<Waiting> sharing) {
+    private void send(Renewal renewal) {
+        Lease lease = renewal.lease();
         StreamObserver<LeaseKeepAliveResponse> responses = new StreamObserver<>() {
             private boolean settled;
 
             @Override
             public void onNext(LeaseKeepAliveResponse response) {
-                settle(waiting -> waiting.renewed(response));
+                settle(request -> request.renewed(response));
             }
 
             @Override
             public void onError(Throwable error) {
-                settle(waiting -> waiting.failed(Status.fromThrowable(error)));
+                settle(request -> request.failed(Status.fromThrowable(error)));
             }
 
             @Override
             public void onCompleted() {
-                settle(waiting -> waiting.failed(Status.UNAVAILABLE.withDescription("stream closed by member")));
+                settle(request -> request.failed(Status.UNAVAILABLE.withDescription("stream closed by member")));
             }
 
             private void settle(Consumer<Waiting> outcome) {
                 if (!settled) {
                     settled = true;
-                    List<Waiting> next = takeNext(lease);
-                    sharing.forEach(outcome);
-                    if (!next.isEmpty()) {
-                        send(caller, lease, next);
-                    }
+                    end(renewal).forEach(outcome);
+                    sendDue();
                 }
             }
         };
-        caller.runApart(() -> {
+        lease.caller().runApart(() -> {
             StreamObserver<LeaseKeepAliveRequest> stream =
                     members.withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS).leaseKeepAlive(responses);
             stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease.id()).build());
@@ -98,18 +150,14 @@ final class Renewals {
         });
     }
 
-    /** Ends the renewal in flight, and returns the requests for the next one, which is then in flight. */
-    private List<Waiting> takeNext(Lease lease) {
-        lock.lock();
-        try {
-            List<Waiting> next = inFlight.remove(lease);
-            if (next == null || next.isEmpty()) {
-                return List.of();
+    /** Ends a renewal in flight, and returns the requests that still wait for it. */
+    private List<Waiting> end(Renewal renewal) {
+        synchronized (lock) {
+            inFlight--;
+            if (!waiting.remove(renewal.lease(), Set.of())) {
+                due.add(renewal.lease());
             }
-            inFlight.put(lease, new ArrayList<>());
-            return next;
-        } finally {
-            lock.unlock();
+            return List.copyOf(renewal.sharing());
         }
     }
 }

@@ -2,6 +2,9 @@ package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
@@ -30,9 +33,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** A fake member whose watches the test controls individually. */
+/** A fake member whose watches and renewals the test controls individually. */
 final class FakeMember implements AutoCloseable {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Context.Key<String> CALLER = Context.key("caller");
@@ -41,6 +45,9 @@ final class FakeMember implements AutoCloseable {
     private final Server server;
     private final BlockingQueue<Watch> watches = new LinkedBlockingQueue<>();
     private final BlockingQueue<Watch> leaderWatches = new LinkedBlockingQueue<>();
+
+    /** For each lease, the stream that waits for the response to its renewal. */
+    final Map<Long, StreamObserver<LeaseKeepAliveResponse>> renewals = new ConcurrentHashMap<>();
 
     /** For each method, the addresses of the connections that have called it. */
     final Map<String, Set<SocketAddress>> connections = new ConcurrentHashMap<>();
@@ -99,28 +106,41 @@ final class FakeMember implements AutoCloseable {
                     @Override
                     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
                         String token = CALLER.get();
-                        return new StreamObserver<>() {
-                            @Override
-                            public void onNext(WatchRequest request) {
-                                WatchCreateRequest create = request.getCreateRequest();
-                                boolean leader = create.getKey().toStringUtf8().equals("__lostleader");
-                                (leader ? leaderWatches : watches).add(new Watch(create, token, answers));
-                            }
-
-                            @Override
-                            public void onError(Throwable error) {
-                                // The proxy has cancelled the watch.
-                            }
-
-                            @Override
-                            public void onCompleted() {
-                                // The proxy sends no more requests.
-                            }
-                        };
+                        return requests(request -> {
+                            WatchCreateRequest create = request.getCreateRequest();
+                            boolean leader = create.getKey().toStringUtf8().equals("__lostleader");
+                            (leader ? leaderWatches : watches).add(new Watch(create, token, answers));
+                        });
+                    }
+                })
+                .addService(new LeaseGrpc.LeaseImplBase() {
+                    @Override
+                    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+                            StreamObserver<LeaseKeepAliveResponse> answers) {
+                        return requests(request -> renewals.put(request.getID(), answers));
                     }
                 })
                 .build()
                 .start();
+    }
+
+    private static <Q> StreamObserver<Q> requests(Consumer<Q> onRequest) {
+        return new StreamObserver<>() {
+            @Override
+            public void onNext(Q request) {
+                onRequest.accept(request);
+            }
+
+            @Override
+            public void onError(Throwable error) {
+                // The proxy has cancelled the call.
+            }
+
+            @Override
+            public void onCompleted() {
+                // The proxy sends no more requests.
+            }
+        };
     }
 
     String target() {

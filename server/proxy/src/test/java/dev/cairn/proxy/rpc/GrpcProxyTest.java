@@ -2,6 +2,7 @@ package dev.cairn.proxy.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.config.CommandLine;
@@ -11,6 +12,9 @@ import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
@@ -489,6 +493,36 @@ class GrpcProxyTest {
                         .getValue()
                         .size())
                 .isEqualTo(valueBytes);
+    }
+
+    /** A client that renews many leases on one stream takes a refusal for that of its first unanswered renewal. */
+    @Test
+    void shouldAnswerEarlierRenewalsBeforeItRefusesOne() throws Exception {
+        start(false);
+        var stream = LeaseGrpc.newBlockingV2Stub(connection()).leaseKeepAlive();
+        stream.write(LeaseKeepAliveRequest.newBuilder().setID(1).build());
+        stream.write(LeaseKeepAliveRequest.newBuilder().setID(2).build());
+        Map<Long, StreamObserver<LeaseKeepAliveResponse>> renewals = member().renewals;
+        await().until(() -> renewals.size() == 2);
+
+        Objects.requireNonNull(renewals.get(2L)).onError(Status.PERMISSION_DENIED.asRuntimeException());
+        Objects.requireNonNull(renewals.get(1L))
+                .onNext(LeaseKeepAliveResponse.newBuilder().setID(1).build());
+
+        assertThat(stream.read().getID()).isOne();
+        assertThatThrownBy(stream::read).hasMessageContaining("PERMISSION_DENIED");
+    }
+
+    @Test
+    void shouldCountTheCallsToMembersWithThoseOfItsClients() throws Exception {
+        start(false);
+        MemoryAccount account = memory.account(MemoryUse.CONNECTIONS);
+        List<Client> clients = Stream.generate(Client::new).limit(100).toList();
+        await().until(() -> account.used() > clients.size() * (5 << 10));
+
+        clients.forEach(client -> client.requests.onError(Status.CANCELLED.asException()));
+
+        await().until(() -> account.used() < 10 << 10);
     }
 
     @Test

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class RenewalsTest {
     private final Member member = new Member();
-    private final Renewals renewals = new Renewals(member);
+    private final Renewals renewals = new Renewals(member, 2L * Renewals.HEAP_BYTES_PER_RENEWAL);
     private final List<String> outcomes = new ArrayList<>();
 
     @Test
@@ -38,8 +38,43 @@ class RenewalsTest {
         assertThat(member.calls).hasSize(3);
     }
 
+    @Test
+    void shouldLimitTheRenewalsInFlightAndSkipThoseThatAreWithdrawn() {
+        renew(1, "first");
+        renew(2, "second").run();
+        renew(3, "withdrawn").run();
+        renew(1, "again");
+        renew(4, "last");
+        assertThat(member.calls).hasSize(2);
+
+        for (int i = 0; i < member.calls.size(); i++) {
+            assertThat(member.calls.size() - i).isLessThanOrEqualTo(2);
+            member.calls.get(i).run();
+        }
+
+        assertThat(outcomes).containsExactly("first", "last", "again");
+        assertThat(member.calls).hasSize(4);
+    }
+
+    @Test
+    void shouldFailALongQueueWhoseCallsFailAtOnce() {
+        int leases = 50_000;
+        for (int lease = 1; lease <= leases; lease++) {
+            renew(lease, "any");
+        }
+        member.failing = true;
+
+        member.calls.forEach(Runnable::run);
+
+        assertThat(outcomes).hasSize(leases).endsWith("any failed", "any");
+    }
+
     private void renew(String name) {
-        renewals.renew(Caller.NOBODY, 1, new Renewals.Waiting() {
+        renew(1, name);
+    }
+
+    private Runnable renew(long lease, String name) {
+        return renewals.renew(Caller.NOBODY, lease, new Renewals.Waiting() {
             @Override
             public void renewed(LeaseKeepAliveResponse response) {
                 outcomes.add(name);
@@ -55,12 +90,17 @@ class RenewalsTest {
     /** Keeps for each call a task that answers and ends it. */
     private static final class Member extends Channel {
         final List<Runnable> calls = new ArrayList<>();
+        boolean failing;
 
         @Override
         public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
             return new ClientCall<>() {
                 @Override
                 public void start(Listener<A> listener, Metadata headers) {
+                    if (failing) {
+                        listener.onClose(Status.UNAVAILABLE, new Metadata());
+                        return;
+                    }
                     calls.add(() -> {
                         listener.onMessage(method.parseResponse(ByteString.EMPTY.newInput()));
                         listener.onClose(Status.OK, new Metadata());

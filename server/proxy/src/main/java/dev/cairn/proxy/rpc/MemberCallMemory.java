@@ -1,0 +1,41 @@
+package dev.cairn.proxy.rpc;
+
+import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.http2.Holding;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.util.Objects;
+
+/**
+ * Counts, with each call of a client, the call that the proxy makes to a member for it. The port counts only its own
+ * stream, which is the smaller half. Thread-safe.
+ */
+final class MemberCallMemory implements ServerInterceptor {
+    /** The heap that a call of grpc-java takes, with its state for retries. */
+    private static final int CALL_BYTES = 3 << 10;
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        ServerCall.Listener<Q> listener = next.startCall(call, headers);
+        Holding held = Objects.requireNonNull(call.getAttributes().get(ConnectionMemory.KEY))
+                .standing();
+        held.resize(CALL_BYTES);
+        return new SimpleForwardingServerCallListener<>(listener) {
+            @Override
+            public void onComplete() {
+                held.release();
+                super.onComplete();
+            }
+
+            @Override
+            public void onCancel() {
+                held.release();
+                super.onCancel();
+            }
+        };
+    }
+}
