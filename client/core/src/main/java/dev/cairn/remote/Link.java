@@ -103,8 +103,7 @@ final class Link implements Endpoint {
             return (CallStream<Q>)
                     watches.start(headers, prefix.add(creation), (CallStream.Listener<WatchResponse>) listener);
         }
-        // etcd's gRPC proxy, which shows no ID, answers further renewals on a stream at a pace of its own.
-        if (request instanceof LeaseKeepAliveRequest renewal && clusterId != 0) {
+        if (request instanceof LeaseKeepAliveRequest renewal) {
             return (CallStream<Q>)
                     renewals.start(headers, renewal, (CallStream.Listener<LeaseKeepAliveResponse>) listener);
         }

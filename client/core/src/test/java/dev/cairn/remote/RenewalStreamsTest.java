@@ -7,6 +7,7 @@ import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.clientcore.port.Headers;
 import dev.cairn.clientcore.port.Reply;
 import dev.cairn.proto.Namespace;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.grpc.Status;
@@ -25,33 +26,37 @@ class RenewalStreamsTest {
     private final SimNetwork network = new SimNetwork(new Random(1));
     private final List<String> outcomes = new ArrayList<>();
     private SimChannel channel;
-    private RenewalStreams streams;
+    private Link link;
 
+    /** The link knows no cluster ID, like one to a gRPC proxy. */
     @BeforeEach
     void connect() {
         SimMember member = new SimMember(network, new SimStore(network, new SimLedger(), 1, 1));
         member.become(SimMember.Mode.FROZEN);
         channel = new SimChannel(network, member, new MeteredAddress(network.listen(() -> member)));
         KeyPrefix prefix = new KeyPrefix(new Namespace(ByteString.EMPTY));
-        Link link =
-                new Link(new MemberUrl(false, "etcd", 1), channel, network, new ClusterState(rolledBack -> {}), prefix);
-        streams = new RenewalStreams(link, network);
+        link = new Link(new MemberUrl(false, "etcd", 1), channel, network, new ClusterState(rolledBack -> {}), prefix);
     }
 
     private CallStream<?> start(long lease, String token) {
         LeaseKeepAliveRequest request =
                 LeaseKeepAliveRequest.newBuilder().setID(lease).build();
-        return streams.start(Headers.of(token, true), request, new CallStream.Listener<>() {
-            @Override
-            public void onReply(Reply<LeaseKeepAliveResponse> reply) {
-                assertThat(reply.read(Long.MAX_VALUE).getID()).isEqualTo(lease);
-            }
+        return link.start(
+                LeaseGrpc.getLeaseKeepAliveMethod(),
+                Headers.of(token, true),
+                request,
+                true,
+                new CallStream.Listener<>() {
+                    @Override
+                    public void onReply(Reply<LeaseKeepAliveResponse> reply) {
+                        assertThat(reply.read(Long.MAX_VALUE).getID()).isEqualTo(lease);
+                    }
 
-            @Override
-            public void onClose(Status status) {
-                outcomes.add(lease + " " + status.getCode());
-            }
-        });
+                    @Override
+                    public void onClose(Status status) {
+                        outcomes.add(lease + " " + status.getCode());
+                    }
+                });
     }
 
     private List<CallStream<?>> renew(long... leases) {
