@@ -1,6 +1,7 @@
 package dev.cairn.http2;
 
 import io.grpc.Decompressor;
+import io.grpc.HasByteBuffer;
 import io.grpc.KnownLength;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -9,6 +10,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBufInputStream;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -168,17 +170,27 @@ final class MessageReader {
         }
     }
 
-    /** A message with a known length, which its parser can use. */
-    private static final class Message extends ByteBufInputStream implements KnownLength {
+    /** A message with a known length. Its parser may read an array of its own in place, and drop it by closing. */
+    private static final class Message extends ByteBufInputStream implements KnownLength, HasByteBuffer {
         private final ByteBuf bytes;
 
         /** Whether the bytes are a slice of the caller's buffer. */
         private final boolean borrowed;
 
         Message(ByteBuf bytes, boolean borrowed) {
-            super(bytes);
+            super(bytes, !borrowed);
             this.bytes = bytes;
             this.borrowed = borrowed;
+        }
+
+        @Override
+        public boolean byteBufferSupported() {
+            return !borrowed;
+        }
+
+        @Override
+        public ByteBuffer getByteBuffer() {
+            return bytes.nioBuffer();
         }
     }
 }

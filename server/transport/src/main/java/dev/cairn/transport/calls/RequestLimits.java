@@ -4,15 +4,19 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import dev.cairn.http2.DenseRequests;
 import dev.cairn.http2.PortMemory;
 import dev.cairn.threads.FairExecutor;
+import io.grpc.HasByteBuffer;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -52,11 +56,12 @@ public final class RequestLimits {
     /** Returns a marshaller that counts the fields of a long request before it decodes them. */
     public static <Q> Marshaller<Q> counting(Marshaller<Q> marshaller, FairExecutor decoders, long objectsMax) {
         return marshaller instanceof PrototypeMarshaller<Q> typed && typed.getMessagePrototype() instanceof Message type
-                ? new Counting<>(typed, type.getDescriptorForType(), decoders, objectsMax)
+                ? new Counting<>(typed, type.getDescriptorForType(), type.getParserForType(), decoders, objectsMax)
                 : marshaller;
     }
 
-    private record Counting<Q>(PrototypeMarshaller<Q> inner, Descriptor type, FairExecutor decoders, long objectsMax)
+    private record Counting<Q>(
+            PrototypeMarshaller<Q> inner, Descriptor type, Parser<?> parser, FairExecutor decoders, long objectsMax)
             implements PrototypeMarshaller<Q>, DenseRequests {
         @Override
         public long countObjects(InputStream request) {
@@ -72,7 +77,27 @@ public final class RequestLimits {
         @Override
         public Q parse(InputStream stream) {
             checkedCount(stream, FIELD_BYTES_MIN * objectsMax / UNKNOWN_FIELD_OBJECTS);
-            return inner.parse(stream);
+            ByteBuffer bytes =
+                    stream instanceof HasByteBuffer held && held.byteBufferSupported() ? held.getByteBuffer() : null;
+            try {
+                if (bytes == null || bytes.remaining() < stream.available()) {
+                    return inner.parse(stream);
+                }
+                // gRPC's marshaller would copy the bytes first, and the stream would keep them while the service
+                // works. No account counts these copies, and all event loops may hold them at the same time.
+                try (stream) {
+                    return inner.getMessageClass().cast(parser.parseFrom(bytes));
+                }
+            } catch (IOException e) {
+                throw malformed(e);
+            }
+        }
+
+        private static StatusRuntimeException malformed(IOException cause) {
+            return Status.INTERNAL
+                    .withDescription("Invalid protobuf byte sequence")
+                    .withCause(cause)
+                    .asRuntimeException();
         }
 
         /** Returns the number of objects that decoding would make, or 0 if the request is not longer than given. */
@@ -91,10 +116,7 @@ public final class RequestLimits {
                 }
                 return objects;
             } catch (IOException e) {
-                throw Status.INTERNAL
-                        .withDescription("Invalid protobuf byte sequence")
-                        .withCause(e)
-                        .asRuntimeException();
+                throw malformed(e);
             }
         }
 
