@@ -10,6 +10,8 @@ default_heap() {
     [ "$heap" -ge 512 ] || heap=$((memory * 3 / 8 > 512 ? 512 : memory * 3 / 8))
     # The JVM needs at least 64 MiB besides the heap. Half of the rest is left for code, buffers and the page cache.
     [ "$heap" -ge 224 ] || heap=$((memory < 96 ? 16 : memory > 512 ? 224 : (memory - 64) / 2))
+    # A value of the largest size can be in each stage from its request to its event at once, which takes 16 MiB.
+    [ "$heap" -ge 36 ] || [ "$memory" -lt 128 ] || heap=36
 }
 
 # The JVM knows the limits of containers and services. Sets "millicores" if there is a CPU quota, and "mib" to the

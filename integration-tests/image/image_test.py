@@ -65,7 +65,7 @@ class ImageTest(ContainerTest):
                    "--security-opt=no-new-privileges", "--volume=data:/var/lib/etcd")
         first = self.start(*options, IMAGE).await_page()
         self.assertTrue(first.maps_class_cache())
-        self.assertIn("-Xmx32m", first.process_file("cmdline"))
+        self.assertIn("-Xmx36m", first.process_file("cmdline"))
         first.etcdctl("put", "greeting", "hello")
         self.assert_healthy(first)
         self.assertEqual(first.stop(), 0)

@@ -71,7 +71,7 @@ class JvmOptionsTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             # memory, cores, heap, collector, highest compiler, may create the class cache
-            128m,     2,     32,   Serial,    1, false
+            128m,     2,     36,   Serial,    1, false
             256m,     2,     96,   Serial,    4, false
             512m,     2,     224,  Serial,    4, false
             1g,       8,     384,  Serial,    4, true

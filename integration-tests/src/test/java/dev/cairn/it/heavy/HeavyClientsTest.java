@@ -58,8 +58,9 @@ class HeavyClientsTest {
         assertThat(outcome).as("%s, logs in %s", Seed.replay(seed), directory).matches(Outcome::isComplete, "complete");
     }
 
+    /** The fixed loads have many leases at a follower, and behind a proxy with the least memory. */
     static LongStream seeds() {
-        return Seed.of(List.of(), Integer.getInteger("cairn.heavy.loads", 1));
+        return Seed.of(List.of(1076575469L, 1533411158L), Integer.getInteger("cairn.heavy.loads", 1));
     }
 
     @ParameterizedTest

@@ -20,8 +20,8 @@ import java.util.function.ToLongFunction;
  * work cannot borrow them again once it has released them.
  */
 public final class MemoryPlan {
-    /** The live objects of a server without clients. */
-    private static final long IDLE_BYTES = 9 << 20;
+    /** The live objects of a server without work, with the classes and buffers of TLS. */
+    private static final long IDLE_BYTES = 12 << 20;
 
     private static final int MARGIN_PERCENT = 15;
 
