@@ -29,8 +29,8 @@ final class Operator {
         /** A member has recognized that its volume is a copy from before the cluster grew. */
         DELETE_COPY,
         /**
-         * The others need a machine that is no longer listed. It has joined after the trim, may have founded, or has the
-         * only data.
+         * The others need a machine that is no longer listed. It has joined after the trim, may have founded, or has
+         * the only data.
          */
         GROW_AGAIN
     }

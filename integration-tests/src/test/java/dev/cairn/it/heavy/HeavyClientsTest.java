@@ -58,7 +58,7 @@ class HeavyClientsTest {
         assertThat(outcome).as("%s, logs in %s", Seed.replay(seed), directory).matches(Outcome::isComplete, "complete");
     }
 
-    /** The fixed loads have many leases at a follower, and behind a proxy with the least memory. */
+    /** The first fixed load renews many leases at a follower, and the second does so through a proxy of 128 MiB. */
     static LongStream seeds() {
         return Seed.of(List.of(1076575469L, 1533411158L), Integer.getInteger("cairn.heavy.loads", 1));
     }

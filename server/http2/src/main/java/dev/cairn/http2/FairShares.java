@@ -17,7 +17,8 @@ import java.util.function.LongSupplier;
  *
  * <p>A connection that holds at most {@link #LIGHT_BYTES} is exempt. If such connections push the account far beyond
  * its limit, the connection that holds the most is closed. Refusing newcomers would let one client keep all others out.
- * Its bytes stay counted until its event loop has dropped them, because the heap has no room for them twice.
+ * The bytes of a closing connection stay counted until its event loop has dropped them, or the heap would be filled
+ * twice.
  */
 final class FairShares {
     static final int LIGHT_BYTES = 64 << 10;

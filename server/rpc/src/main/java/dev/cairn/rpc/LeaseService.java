@@ -145,9 +145,8 @@ public final class LeaseService {
     }
 
     StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> call) {
-        return new KeepAliveCall(
-                leader, earlyRenewals, renewals, headers, access, (ServerCallStreamObserver<LeaseKeepAliveResponse>)
-                        call);
+        var stream = (ServerCallStreamObserver<LeaseKeepAliveResponse>) call;
+        return new KeepAliveCall(leader, earlyRenewals, renewals, headers, access, stream);
     }
 
     void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {

@@ -19,6 +19,8 @@ public enum MemoryCap {
     JOURNAL(64, 0, Long.MAX_VALUE),
     /** The keys that are sorted while a store is loaded. A member applies nothing then, so its overlay is empty. */
     LOADED_KEYS(8, 0, Long.MAX_VALUE),
+    /** The calls with which a proxy renews leases. Clients share them, so they are counted with no client. */
+    PROXIED_RENEWALS(40, 0, Integer.MAX_VALUE),
     /** One value in a snapshot that is loaded. */
     LOADED_VALUE(8, 16 << 20, Integer.MAX_VALUE);
 

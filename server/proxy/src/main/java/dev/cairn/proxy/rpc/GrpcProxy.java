@@ -2,6 +2,7 @@ package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ConfigException;
+import dev.cairn.memory.MemoryCap;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.peers.PeerClient;
@@ -104,7 +105,8 @@ public final class GrpcProxy implements AutoCloseable {
         if (namespace != null) {
             kv = new NamespacedKv(kv, namespace);
         }
-        Renewals renewals = new Renewals(members.of(Traffic.RENEWALS), memory.heapBytes());
+        Renewals renewals =
+                new Renewals(members.of(Traffic.RENEWALS), MemoryCap.PROXIED_RENEWALS.of(memory.heapBytes()));
         RegisteredProxies proxies = null;
         if (!settings.prefix().isEmpty()) {
             ProxyNames.ProxyAddress place = new ProxyNames.ProxyAddress(settings.advertised(), ProxyNames.host());

@@ -15,7 +15,7 @@ import java.util.Objects;
  */
 final class MemberCallMemory implements ServerInterceptor {
     /** The heap that a call of grpc-java takes, with its state for retries. */
-    private static final int CALL_BYTES = 3 << 10;
+    static final int CALL_BYTES = 3 << 10;
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(

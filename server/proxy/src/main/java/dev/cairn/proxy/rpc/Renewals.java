@@ -31,9 +31,6 @@ import org.jspecify.annotations.Nullable;
 final class Renewals {
     static final int LIMIT_SECONDS = 10;
 
-    /** The proxy has one renewal in flight for this much of its heap, so they take about two percent of it. */
-    static final int HEAP_BYTES_PER_RENEWAL = 128 << 10;
-
     private final LeaseGrpc.LeaseStub members;
     private final long inFlightMax;
     private final Object lock = new Object();
@@ -63,12 +60,13 @@ final class Renewals {
         void failed(Status status);
     }
 
-    Renewals(Channel channel, long heapBytes) {
+    /** @param bytesMax the memory for the renewals in flight */
+    Renewals(Channel channel, long bytesMax) {
         members = LeaseGrpc.newStub(channel);
-        inFlightMax = Math.max(1, heapBytes / HEAP_BYTES_PER_RENEWAL);
+        inFlightMax = Math.max(1, bytesMax / MemberCallMemory.CALL_BYTES);
     }
 
-    /** Renews a lease on behalf of a caller. Returns the task that withdraws the request; an outcome may still follow. */
+    /** Renews a lease for a caller. Returns the task that withdraws the request; an outcome may still follow. */
     Runnable renew(Caller caller, long id, Waiting request) {
         Lease lease = new Lease(id, caller.shared());
         Set<Waiting> sharing;

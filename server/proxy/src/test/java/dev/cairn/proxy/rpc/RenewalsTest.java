@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class RenewalsTest {
     private final Member member = new Member();
-    private final Renewals renewals = new Renewals(member, 2L * Renewals.HEAP_BYTES_PER_RENEWAL);
+    private final Renewals renewals = new Renewals(member, 2L * MemberCallMemory.CALL_BYTES);
     private final List<String> outcomes = new ArrayList<>();
 
     @Test
