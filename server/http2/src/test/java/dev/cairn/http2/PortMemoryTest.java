@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
@@ -226,7 +227,7 @@ class PortMemoryTest {
         Map<String, ConnectionMemory> greedy = new HashMap<>();
         for (int i = 0; i < 500; i++) {
             fill(greedy.computeIfAbsent("greedy " + i, this::open).standing());
-            closed.forEach(name -> greedy.get(name).close());
+            closed.forEach(name -> Objects.requireNonNull(greedy.get(name)).close());
             assertThat(memory.bytesTaken())
                     .isLessThanOrEqualTo(
                             LIMIT + plan.account(MemoryUse.CONNECTIONS).reserve() / 2);
