@@ -237,6 +237,11 @@ public final class StoreOptions implements Cloneable {
         return compresses;
     }
 
+    /** Whether the process has the memory for a training, which also takes about 10 MiB outside the heap. */
+    public boolean trainsDictionaries() {
+        return limits.dictionarySampleBytes() <= MemoryCap.DICTIONARY_SAMPLES.of(memory.heapBytes());
+    }
+
     private StoreOptions copy() {
         try {
             return (StoreOptions) clone();

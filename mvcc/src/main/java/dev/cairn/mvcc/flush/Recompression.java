@@ -53,7 +53,7 @@ final class Recompression {
         this.writer = writer;
         this.end = state.current();
         List<Revision> samples = sample();
-        pending = train(samples);
+        pending = writer.trains() ? train(samples) : Dictionary.NONE;
         // Without any long value, only the revisions written meanwhile remain to be examined.
         position = samples.isEmpty() ? new Revision(end + 1, 0) : Revision.FIRST;
     }

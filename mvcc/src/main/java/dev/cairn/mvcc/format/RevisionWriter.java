@@ -27,6 +27,7 @@ public final class RevisionWriter implements AutoCloseable {
 
     private final StoreFailure failure;
     private final boolean compresses;
+    private final boolean trains;
     private Compressor compressor = new Compressor(Dictionary.NONE);
     private final DictionaryTrainer trainer;
     private int samplingInterval = 1;
@@ -37,8 +38,14 @@ public final class RevisionWriter implements AutoCloseable {
 
     public RevisionWriter(StoreFailure failure, StoreOptions options) {
         this.compresses = options.compresses();
+        this.trains = options.trainsDictionaries();
         this.trainer = new DictionaryTrainer(options.limits().dictionarySampleBytes());
         this.failure = failure;
+    }
+
+    /** See {@link StoreOptions#trainsDictionaries}. */
+    public boolean trains() {
+        return trains;
     }
 
     /** Trains a dictionary if there are enough samples. That takes a tenth of a second, so no request should wait. */
@@ -107,7 +114,7 @@ public final class RevisionWriter implements AutoCloseable {
             ByteBuffer to = append(key, RevisionRecord.headBytes(version) + compressed.remaining());
             RevisionRecord.encodeHead(version, to);
             to.put(compressed);
-            if (compressedValues++ % samplingInterval == 0) {
+            if (trains && compressedValues++ % samplingInterval == 0) {
                 trainer.add(version.keyValue());
             }
         }

@@ -256,6 +256,24 @@ class CompressedStoreTest {
     }
 
     @Test
+    void shouldUseItsDictionaryButTrainNoneWithASmallHeap() throws KvException {
+        putAll(1);
+        long trained = dictionary();
+        store.close();
+        store = MvccStore.open(options().withHeapBytes(36 << 20));
+        assertContent();
+        assertThat(isStored(trained)).isTrue();
+
+        store.defragment();
+        putAll(2);
+
+        assertThat(isStored(trained)).isFalse();
+        assertThat(dictionary()).isZero();
+        assertThat(store.savedBytes()).isPositive();
+        assertContent();
+    }
+
+    @Test
     void shouldLeaveNoPieceOfDeletedValuesAfterDefragmentation() throws KvException, IOException {
         putAll(1);
         putAll(2);

@@ -15,6 +15,8 @@ public enum MemoryCap {
     OVERLAY(4, 0, 64 << 20),
     /** The buffered changes of the key index. */
     INDEX(32, 0, 64 << 20),
+    /** The samples for a compression dictionary. If they do not fit, the store trains none. */
+    DICTIONARY_SAMPLES(32, 0, Long.MAX_VALUE),
     /** The latest changes of leases, for the archive of backups. */
     JOURNAL(64, 0, Long.MAX_VALUE),
     /** The keys that are sorted while a store is loaded. A member applies nothing then, so its overlay is empty. */
