@@ -154,6 +154,11 @@ public final class ConnectionMemory {
         disconnect.run();
     }
 
+    /** Whether the connection is evicted or closed. */
+    boolean isRetired() {
+        return requests.isRetired();
+    }
+
     private void retireShares() {
         streams.retire();
         requests.retire();
@@ -198,8 +203,12 @@ public final class ConnectionMemory {
         ticketed.remove(reservation);
     }
 
-    /** The time for which the client had to wait is not held against it. */
+    /**
+     * The time for which the client had to wait is not held against it. The only ticket is granted even if the account
+     * is full, so other connections may have to make room.
+     */
     void onGranted() {
+        port.requests.enforceLimit();
         idleChecks = 0;
         scheduleCheck();
     }

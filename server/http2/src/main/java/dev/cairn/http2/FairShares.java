@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Divides one account among the connections of a port. Thread-safe, without locks.
@@ -56,30 +57,31 @@ final class FairShares {
         return account.room() + admittedBytes.getAsLong();
     }
 
-    private void enforceLimit() {
-        long ceiling = account.limit() + account.reserve() / 2;
-        while (account.used() > ceiling && account.used() - admittedBytes.getAsLong() > ceiling) {
-            Share largest = null;
-            long sum = 0;
-            long retiredBytes = 0;
-            for (Share each : shares) {
-                if (each.retired) {
-                    retiredBytes += each.bytes();
-                } else {
-                    sum += each.bytes();
-                    largest = largest == null || each.bytes() > largest.bytes() ? each : largest;
-                }
-            }
-            if (account.used() - admittedBytes.getAsLong() - retiredBytes <= ceiling) {
-                // The connections that are closing already will free enough.
-                return;
-            }
-            if (largest == null || sum < account.limit() / 2) {
-                // The account has other users, and closing connections would not help.
-                return;
-            }
+    /** Closes the connections that hold the most until the account, once they have ended, is below its ceiling. */
+    void enforceLimit() {
+        for (Share largest = nextToEvict(); largest != null; largest = nextToEvict()) {
             largest.evict.run();
         }
+    }
+
+    private @Nullable Share nextToEvict() {
+        long excess = account.used() - admittedBytes.getAsLong() - account.limit() - account.reserve() / 2;
+        if (excess <= 0) {
+            return null;
+        }
+        Share largest = null;
+        long openBytes = 0;
+        for (Share each : shares) {
+            long bytes = each.bytes();
+            if (each.retired) {
+                excess -= bytes;
+            } else {
+                openBytes += bytes;
+                largest = largest == null || bytes > largest.bytes() ? each : largest;
+            }
+        }
+        // If the connections hold less than half, the account has other users, and closing more would not help.
+        return excess > 0 && openBytes >= account.limit() / 2 ? largest : null;
     }
 
     /** What one connection holds. Only its event loop adds to it; any thread may read and retire it. */
@@ -139,6 +141,10 @@ final class FairShares {
 
         void release(long bytes) {
             add(-bytes);
+        }
+
+        boolean isRetired() {
+            return retired;
         }
 
         /** The connection is about to close. The share admits nothing more, but still counts. Idempotent. */

@@ -59,6 +59,10 @@ public final class OffloadedTask<T, X extends Exception> {
             return;
         }
         CheckedSupplier<T, X> outcome = outcomeOf(queued.work());
+        if (steps == null) {
+            // The event loop's queue must not keep the result while the pool builds the next one.
+            return;
+        }
         try {
             eventLoop.execute(() -> finish(outcome));
         } catch (RejectedExecutionException e) {

@@ -54,8 +54,8 @@ public final class PortMemory {
         decoding = new Admission(plan.account(MemoryUse.REQUESTS));
         responding = new Admission(plan.account(MemoryUse.RESPONSES));
         connections = new FairShares(plan.account(MemoryUse.CONNECTIONS), () -> 0);
-        requests = new FairShares(
-                plan.account(MemoryUse.REQUESTS), () -> receiving.grantedBytes() + decoding.grantedBytes());
+        // Tickets for decoding are not exempt, because a single one may take most of the account.
+        requests = new FairShares(plan.account(MemoryUse.REQUESTS), receiving::grantedBytes);
         responses = new FairShares(plan.account(MemoryUse.RESPONSES), () -> 0);
     }
 

@@ -132,7 +132,7 @@ public final class SocketIntake extends ChannelDuplexHandler {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (lingering) {
+        if (discardsInput()) {
             ReferenceCountUtil.release(message);
             return;
         }
@@ -153,6 +153,11 @@ public final class SocketIntake extends ChannelDuplexHandler {
         }
     }
 
+    /** The event loop closes an evicted connection only after it has read from all sockets that are ready. */
+    private boolean discardsInput() {
+        return lingering || share.isRetired();
+    }
+
     private void pass(ChannelHandlerContext ctx, Object message, int bytes) {
         long begun = timed ? System.nanoTime() : 0;
         ctx.fireChannelRead(message);
@@ -166,7 +171,7 @@ public final class SocketIntake extends ChannelDuplexHandler {
             Object next = late.remove();
             if (next instanceof ByteBuf bytes) {
                 opening.resize(Math.max(0, opening.bytes() - bytes.readableBytes()));
-                if (lingering) {
+                if (discardsInput()) {
                     bytes.release();
                 } else {
                     pass(ctx, bytes, bytes.readableBytes());

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
@@ -16,6 +18,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PortMemoryTest {
     private static final int LIMIT = 10 << 20;
@@ -250,6 +254,42 @@ class PortMemoryTest {
         evicted.close();
         assertThat(other.arriving().tryResize(LONG)).isTrue();
         assertThat(closed).containsExactly("evicted");
+    }
+
+    /** The event loop closes the socket only after it has read from all that are ready, up to a MiB from each. */
+    @Test
+    void shouldPassOnNothingThatAnEvictedConnectionReads() {
+        EmbeddedChannel channel = new EmbeddedChannel();
+        Holding buffer = SocketIntake.takeOver(channel, () -> memory).memory().arriving();
+        ByteBuf late = Unpooled.buffer().writeLong(1);
+
+        buffer.resize(2 * LIMIT);
+        channel.pipeline().fireChannelRead(late);
+
+        assertThat(channel.inboundMessages()).isEmpty();
+        assertThat(late.refCnt()).isZero();
+    }
+
+    /** A dense request may take most of the account, and is admitted whatever else is counted. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldNotFillTheAccountAgainBesideADecodedRequest(boolean decodedFirst) {
+        MemoryAccount account = plan.account(MemoryUse.REQUESTS);
+        Map<String, ConnectionMemory> stalled = new HashMap<>();
+        Runnable decode = () -> assertThat(open("dense").toDecode().request(LIMIT / 2, () -> {}))
+                .isTrue();
+        Runnable stall = () -> {
+            for (int i = 0; i < 50; i++) {
+                stalled.computeIfAbsent("stalled " + i, this::open).arriving().resize(LONG / 2);
+                closed.forEach(name -> Objects.requireNonNull(stalled.get(name)).close());
+            }
+        };
+
+        (decodedFirst ? List.of(decode, stall) : List.of(stall, decode)).forEach(Runnable::run);
+
+        assertThat(closed).isSubsetOf(stalled.keySet());
+        closed.forEach(name -> Objects.requireNonNull(stalled.get(name)).close());
+        assertThat(account.used()).isLessThanOrEqualTo(LIMIT + account.reserve() / 2);
     }
 
     @Test
