@@ -1,7 +1,7 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.threads.FairExecutor;
-import dev.cairn.transport.calls.RequestLimits;
+import dev.cairn.transport.calls.RequestMarshaller;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -74,7 +74,7 @@ final class ServedMethods extends HandlerRegistry {
         MethodDescriptor<Q, R> plain = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
                 plain.toBuilder(
-                                RequestLimits.counting(plain.getRequestMarshaller(), decoders, objectsMax),
+                                RequestMarshaller.around(plain.getRequestMarshaller(), decoders, objectsMax),
                                 plain.getResponseMarshaller())
                         .build(),
                 method.getServerCallHandler());

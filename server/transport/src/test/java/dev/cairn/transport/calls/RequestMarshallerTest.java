@@ -17,11 +17,11 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-class RequestLimitsTest {
+class RequestMarshallerTest {
     private static final int VALUE_BYTES = 1_400_000;
 
-    private final Marshaller<PutRequest> marshaller =
-            RequestLimits.counting(KVGrpc.getPutMethod().getRequestMarshaller(), new FairExecutor(Runnable::run), 1000);
+    private final Marshaller<PutRequest> marshaller = RequestMarshaller.around(
+            KVGrpc.getPutMethod().getRequestMarshaller(), new FairExecutor(Runnable::run), 1000);
 
     private static byte[] put(int valueBytes) {
         return PutRequest.newBuilder()
