@@ -165,6 +165,24 @@ enum PlantedRace {
                     "server/proxy/src/main/java/dev/cairn/proxy/rpc/ResponseTurns.java",
                     "if (!ended) {",
                     "if (true) {")),
+    /** The proxy forgets a lease whose next renewal was requested while one was in flight. */
+    FORGOTTEN_RENEWAL(
+            Scenario.PROXY_RENEWALS,
+            1,
+            "requests with one outcome",
+            new Edit(
+                    "server/proxy/src/main/java/dev/cairn/proxy/rpc/Renewals.java",
+                    "due.add(renewal.lease());",
+                    "waiting.remove(renewal.lease());")),
+    /** A request looks whether it is the first of its stream before it joins the queue, which may empty meanwhile. */
+    STRANDED_RENEWAL(
+            Scenario.FORWARDED_RENEWALS,
+            1,
+            "responses and status",
+            new Edit(
+                    "server/rpc/src/main/java/dev/cairn/rpc/KeepAliveCall.java",
+                    "first = turns.isEmpty();",
+                    "first = turns.isEmpty(); } synchronized (lock) {")),
     /** A call looks whether the port is closed before the port knows of the call. */
     CALL_AFTER_CLOSE(
             Scenario.IN_PROCESS,

@@ -16,6 +16,8 @@ enum Scenario {
     OFFLOAD(schedule -> new OffloadScenario(schedule).run()),
     ADMISSION(schedule -> new AdmissionScenario(schedule).run()),
     PROXY_TURNS(schedule -> new ProxyTurnsScenario(schedule).run()),
+    PROXY_RENEWALS(schedule -> new ProxyRenewalsScenario(schedule).run()),
+    FORWARDED_RENEWALS(schedule -> new ForwardedRenewalsScenario(schedule).run()),
     V2_WRITES(schedule -> new V2WritesScenario(schedule).run()),
     IN_PROCESS(schedule -> new InProcessScenario(schedule).run()),
     CLIENT(schedule -> new ClientScenario(schedule).run()),

@@ -1,5 +1,6 @@
 package dev.cairn.rpc;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoints;
@@ -59,8 +60,8 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     @GuardedBy("lock")
     private boolean paused;
 
-    /** The answers whose successors have not begun. Keeps a run of immediate answers from nesting. */
-    private final AtomicInteger answered = new AtomicInteger();
+    /** Begins the next turn on the thread of an answer, but keeps a run of immediate answers from nesting. */
+    private final Executor successors = MoreExecutors.newSequentialExecutor(Runnable::run);
 
     KeepAliveCall(
             LeaderLessor leader,
@@ -216,11 +217,7 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
                 .setTTL(ttlSeconds)
                 .build());
         endIfDone();
-        if (answered.getAndIncrement() == 0) {
-            do {
-                beginNextTurn();
-            } while (answered.decrementAndGet() > 0);
-        }
+        successors.execute(this::beginNextTurn);
     }
 
     /** A request that waits for the responses to the earlier ones. */

@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
  * @param eventLoop of the client's connection; null for the proxy itself
  * @param connection the client's address; null for the proxy itself
  */
-record Caller(
+public record Caller(
         String token,
         boolean requiresLeader,
         @Nullable Executor eventLoop,
         @Nullable SocketAddress connection) {
     /** The proxy itself. */
-    static final Caller NOBODY = new Caller("", false, null, null);
+    public static final Caller NOBODY = new Caller("", false, null, null);
 
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> REQUIRE_LEADER =

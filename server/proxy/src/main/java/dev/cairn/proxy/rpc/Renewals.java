@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -15,8 +16,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  * that one, because a client counts the TTL from its own request. Thread-safe.
  *
  * <p>A call to a member takes kilobytes, and one stream of a client can ask for a thousand of them. So the renewals in
- * flight have a limit, and further leases wait in order. A renewal that is not answered within {@link #LIMIT_SECONDS}
- * fails.
+ * flight have a limit, and further leases wait in order. A renewal fails {@link #LIMIT_SECONDS} after it was sent.
+ * Its wait has no limit of its own, because a failure ends the client's stream, which then repeats all its renewals.
  */
-final class Renewals {
+public final class Renewals {
     static final int LIMIT_SECONDS = 10;
 
     private final LeaseGrpc.LeaseStub members;
@@ -45,8 +46,8 @@ final class Renewals {
     @GuardedBy("lock")
     private int inFlight;
 
-    /** The unfinished runs of {@link #sendDue}. Keeps a run of calls that fail at once from nesting. */
-    private final AtomicInteger sending = new AtomicInteger();
+    /** Sends on the caller's thread, but keeps a run of calls that fail at once from nesting. */
+    private final Executor sender = MoreExecutors.newSequentialExecutor(Runnable::run);
 
     /** @param caller is not bound to a connection */
     private record Lease(long id, Caller caller) {}
@@ -54,20 +55,20 @@ final class Renewals {
     private record Renewal(Lease lease, Set<Waiting> sharing) {}
 
     /** Called once, on the event loop of the member's connection. */
-    interface Waiting {
+    public interface Waiting {
         void renewed(LeaseKeepAliveResponse response);
 
         void failed(Status status);
     }
 
     /** @param bytesMax the memory for the renewals in flight */
-    Renewals(Channel channel, long bytesMax) {
+    public Renewals(Channel channel, long bytesMax) {
         members = LeaseGrpc.newStub(channel);
         inFlightMax = Math.max(1, bytesMax / MemberCallMemory.CALL_BYTES);
     }
 
     /** Renews a lease for a caller. Returns the task that withdraws the request; an outcome may still follow. */
-    Runnable renew(Caller caller, long id, Waiting request) {
+    public Runnable renew(Caller caller, long id, Waiting request) {
         Lease lease = new Lease(id, caller.shared());
         Set<Waiting> sharing;
         synchronized (lock) {
@@ -86,13 +87,11 @@ final class Renewals {
     }
 
     private void sendDue() {
-        if (sending.getAndIncrement() == 0) {
-            do {
-                for (Renewal next = takeDue(); next != null; next = takeDue()) {
-                    send(next);
-                }
-            } while (sending.decrementAndGet() > 0);
-        }
+        sender.execute(() -> {
+            for (Renewal next = takeDue(); next != null; next = takeDue()) {
+                send(next);
+            }
+        });
     }
 
     /** Returns the next renewal, which is then in flight, or null if none may be sent now. */
