@@ -78,6 +78,7 @@ final class SimNetwork {
     private Faults faults = Faults.NONE;
     private Consumer<Message> listener = message -> {};
     private int lateCallsPerMille;
+    private long lateCallsEnd;
     private long lost;
     private int snapshots;
     private boolean called;
@@ -188,7 +189,11 @@ final class SimNetwork {
         called = true;
         if (!chance(faults.lossPerMille())) {
             long late = chance(lateCallsPerMille) ? scheduler.random().nextLong(LATE_CALL_RANGE) : 0;
-            links.send(address(from), address(to), delay() + late, false, () -> {
+            long nanos = delay() + late;
+            if (late > 0) {
+                lateCallsEnd = Math.max(lateCallsEnd, scheduler.now() + nanos);
+            }
+            links.send(address(from), address(to), nanos, false, () -> {
                 if (!isCut(from, to)) {
                     arrival.run();
                 }
@@ -199,6 +204,11 @@ final class SimNetwork {
     /** From now on, this share of the calls arrives up to many seconds late. */
     void delayCalls(int perMille) {
         lateCallsPerMille = perMille;
+    }
+
+    /** When the last of the late calls arrives. It may still add a member that has been stopped since. */
+    long lateCallsEnd() {
+        return lateCallsEnd;
     }
 
     boolean hasCarriedCalls() {

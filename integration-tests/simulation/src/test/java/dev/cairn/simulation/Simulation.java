@@ -456,7 +456,7 @@ final class Simulation {
     /** Ends all faults and then all requests, and checks that everything that was begun comes to its end. */
     private void comeToRest() {
         heal();
-        scheduler.runUntil(disturbedUntil);
+        scheduler.runUntil(Math.max(disturbedUntil, network.lateCallsEnd() + SECOND));
         if (membershipFaults != null && !awaitWhole(membershipFaults)) {
             quorumLost = true;
             quiet = true;
