@@ -64,24 +64,29 @@ final class FairShares {
         }
     }
 
+    private long bytesAboveCeiling() {
+        return account.used() - admittedBytes.getAsLong() - account.limit() - account.reserve() / 2;
+    }
+
     private @Nullable Share nextToEvict() {
-        long excess = account.used() - admittedBytes.getAsLong() - account.limit() - account.reserve() / 2;
-        if (excess <= 0) {
+        if (bytesAboveCeiling() <= 0) {
             return null;
         }
         Share largest = null;
         long openBytes = 0;
+        long closingBytes = 0;
         for (Share each : shares) {
             long bytes = each.bytes();
             if (each.retired) {
-                excess -= bytes;
+                closingBytes += bytes;
             } else {
                 openBytes += bytes;
                 largest = largest == null || bytes > largest.bytes() ? each : largest;
             }
         }
-        // If the connections hold less than half, the account has other users, and closing more would not help.
-        return excess > 0 && openBytes >= account.limit() / 2 ? largest : null;
+        // The account is read again, because a connection may have ended during the scan. If the open connections hold
+        // less than half, the account has other users, and closing more would not help.
+        return bytesAboveCeiling() > closingBytes && openBytes >= account.limit() / 2 ? largest : null;
     }
 
     /** What one connection holds. Only its event loop adds to it; any thread may read and retire it. */
