@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
  * member far more than a renewal does. {@link #start} is for any thread; the state is confined to {@code etcd-io}.
  *
  * <p>A member serves a stream in order, and a follower asks the leader for each renewal. So no stream gets a second
- * batch, which would wait behind one that went to a dead leader. A further reason for that rule is that etcd's gRPC
- * proxy delays a stream's second renewal of a lease.
+ * batch, which would wait behind one that went to a dead leader. A second batch would also be slow through
+ * etcd's gRPC proxy, which delays a stream's second renewal of a lease.
  *
  * <p>A slow batch keeps handing half of its renewals to a new stream, until each has its own or the streams are many.
  * The first response to a renewal counts, whichever stream brings it.
