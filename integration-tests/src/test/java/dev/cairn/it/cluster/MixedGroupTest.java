@@ -117,7 +117,7 @@ class MixedGroupTest {
                     checkMembershipChange(group, mix.joiner());
                 }
             }
-            checkBackendQuota(group);
+            checkBackendQuota(group, mix);
             checkRestartOfAll(group);
         }
     }
@@ -300,9 +300,13 @@ class MixedGroupTest {
         group.awaitEqualStores();
     }
 
-    private static void checkBackendQuota(Group group) {
-        int written = fill(group);
-        assertThat(written).isBetween(1, QUOTA_IN_BIGS);
+    private static void checkBackendQuota(Group group, Mix mix) {
+        // etcd's size lags until its next commit, so only a Cairn member is sure to refuse a write beyond the quota.
+        int writesMax = QUOTA_IN_BIGS;
+        while (!mix.isOurs(writesMax % 3)) {
+            writesMax++;
+        }
+        assertThat(fill(group, writesMax + 1)).isBetween(1, writesMax);
         for (int i = 0; i < 3; i++) {
             int asked = i;
             await("the alarm at m" + i)
@@ -339,8 +343,8 @@ class MixedGroupTest {
     }
 
     /** Writes through all members until one rejects a write; returns the number of accepted writes. */
-    private static int fill(Group group) {
-        for (int i = 0; i <= QUOTA_IN_BIGS; i++) {
+    private static int fill(Group group, int attempts) {
+        for (int i = 0; i < attempts; i++) {
             try {
                 group.client(i % 3).put("big-" + i, BIG);
             } catch (StatusRuntimeException e) {
@@ -348,7 +352,7 @@ class MixedGroupTest {
                 return i;
             }
         }
-        return QUOTA_IN_BIGS + 1;
+        return attempts;
     }
 
     private static void checkRestartOfAll(Group group) {
