@@ -17,6 +17,9 @@ final class PeerStatus {
     /** Set after an expected failure, of which a joining peer causes many. Its end is not logged either. */
     private volatile boolean quiet;
 
+    /** Guarded by the lock. A stream may still deliver after the peer's removal. */
+    private boolean ended;
+
     PeerStatus(long id, PeerListener listener) {
         this.id = id;
         this.listener = listener;
@@ -28,7 +31,7 @@ final class PeerStatus {
             return;
         }
         synchronized (lock) {
-            if (sinceNanos.isPresent()) {
+            if (ended || sinceNanos.isPresent()) {
                 return;
             }
             sinceNanos = OptionalLong.of(System.nanoTime());
@@ -68,6 +71,7 @@ final class PeerStatus {
     /** The member is no longer a peer. This is not logged as a failure. */
     void end() {
         synchronized (lock) {
+            ended = true;
             if (sinceNanos.isPresent()) {
                 sinceNanos = OptionalLong.empty();
                 listener.peerInactive(id);

@@ -278,7 +278,13 @@ final class StreamReader {
                         // The decoder may have consumed a part of the message; see {@link AppendStreamDecoder}.
                         break;
                     }
-                    if (!FailPoint.RAFT_DROP_HEARTBEAT.returns() && !LinkHeartbeat.is(message)) {
+                    if (FailPoint.RAFT_DROP_HEARTBEAT.returns()) {
+                        continue;
+                    }
+                    if (LinkHeartbeat.is(message)) {
+                        // A request beside the streams may have failed. No further one is sent while they work.
+                        link.status().activate();
+                    } else {
                         inboundFilter.deliver(message);
                     }
                 }

@@ -198,6 +198,21 @@ class PeerTransportTest {
         }
     }
 
+    /** The same follows from a request to the peer's former address, which times out after the streams are open. */
+    @Test
+    void shouldFindAPeerActiveAgainWhoseStreamsHaveOutlastedAFailedRequest() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B)) {
+            connect(a, b);
+            b.diskBroken = true;
+
+            a.transport.sendSnapshot(new TestSource(snapshot(2), new ByteArrayInputStream(new byte[10])));
+
+            awaiting().untilAsserted(() -> assertThat(a.snapshotReports).containsExactly(false));
+            awaiting().until(() -> a.isActive(B));
+        }
+    }
+
     @Test
     void shouldReportThatAProcessHasEnded() {
         try (TestMember a = new TestMember(A)) {
