@@ -88,7 +88,7 @@ final class ForwardedRenewalsScenario {
     }
 
     private LeaseService follower() {
-        Lessor lessor = new Lessor(store, new LessorOptions(1, 0), new NoLeases(), 0);
+        Lessor lessor = new Lessor(store, new LessorOptions(1, 0), ExpirySink.NONE, 0);
         ReadGate reads = read -> read.complete(1L);
         Proposer proposer = (request, completion) -> completion.fail(EtcdError.TIMEOUT);
         Access access = new Access(
@@ -159,17 +159,7 @@ final class ForwardedRenewalsScenario {
     }
 
     /** The follower's own lessor is empty. */
-    private static final class NoLeases implements ExpirySink, LeaseKeys {
-        @Override
-        public boolean revoke(long lease) {
-            return true;
-        }
-
-        @Override
-        public boolean checkpoint(long lease, long remainingTtlSeconds) {
-            return true;
-        }
-
+    private static final class NoLeases implements LeaseKeys {
         @Override
         public List<ByteString> attachedKeys(long lease) {
             return List.of();
