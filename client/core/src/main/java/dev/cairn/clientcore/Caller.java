@@ -130,7 +130,7 @@ record Caller(
     }
 
     /** Returns a linearizable read that needs no permission for any key. */
-    Operation<MemberListResponse> catchUp() {
+    Call<?, ?, MemberListResponse> catchUp() {
         return repeatable(
                 ClusterGrpc.getMemberListMethod(),
                 MemberListRequest.newBuilder().setLinearizable(true).build());

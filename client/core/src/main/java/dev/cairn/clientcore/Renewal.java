@@ -15,12 +15,19 @@ import org.jspecify.annotations.Nullable;
  * One renewal of a lease. The result is the time from which the lease lives for its TTL, or empty if it has ended.
  *
  * <p>A leader of etcd that is cut off goes on acknowledging renewals, while its successor lets the lease expire. So a
- * renewal by a remote member counts only when a later linearizable read shows that no newer term has begun. A leader
- * that is elected after that read gives every lease its full TTL.
+ * renewal by a remote member counts only together with a linearizable read that shows no newer term. A leader that is
+ * elected after that read gives every lease its full TTL, so the earlier of the two requests gives the time. They are
+ * sent together, because two round trips behind long requests can take most of a TTL.
  */
 final class Renewal extends Operation<OptionalLong> {
     private final Caller caller;
     private final long lease;
+    private @Nullable Operation<Answer> read;
+    private @Nullable Answer acknowledgement;
+    private @Nullable Answer confirmation;
+
+    /** The term in a response, and the time at which its request was sent. */
+    private record Answer(long term, long sentNanos) {}
 
     Renewal(Caller caller, long lease) {
         this.caller = caller;
@@ -29,6 +36,12 @@ final class Renewal extends Operation<OptionalLong> {
 
     @Override
     void begin() {
+        acknowledgement = null;
+        confirmation = null;
+        if (caller.connection().endpoints.isRemote()) {
+            read = caller.login().confirmations.nextRead(caller);
+            read.start(this::confirmed, this::fail);
+        }
         Call<?, ?, LeaseKeepAliveResponse> call = caller.repeatable(
                 LeaseGrpc.getLeaseKeepAliveMethod(),
                 LeaseKeepAliveRequest.newBuilder().setID(lease).build());
@@ -38,37 +51,48 @@ final class Renewal extends Operation<OptionalLong> {
     private void acknowledged(LeaseKeepAliveResponse response, long sentNanos) {
         if (response.getTTL() <= 0) {
             succeed(OptionalLong.empty());
-        } else if (caller.connection().endpoints.isRemote()) {
-            confirm(response.getHeader().getRaftTerm(), sentNanos);
-        } else {
+        } else if (read == null) {
             succeed(OptionalLong.of(sentNanos));
+        } else {
+            acknowledgement = new Answer(response.getHeader().getRaftTerm(), sentNanos);
+            conclude();
         }
     }
 
-    private void confirm(long term, long sentNanos) {
-        run(
-                caller.login().confirmations.nextRead(caller),
-                read -> {
-                    // A proxy may answer without a term.
-                    if (term == 0 || read.getHeader().getRaftTerm() <= term) {
-                        succeed(OptionalLong.of(sentNanos));
-                    } else {
-                        begin();
-                    }
-                },
-                this::fail);
+    private void confirmed(Answer answer) {
+        confirmation = answer;
+        conclude();
+    }
+
+    private void conclude() {
+        if (acknowledgement == null || confirmation == null) {
+            return;
+        }
+        // A proxy may answer without a term.
+        if (acknowledgement.term() == 0 || confirmation.term() <= acknowledgement.term()) {
+            succeed(OptionalLong.of(Math.min(acknowledgement.sentNanos(), confirmation.sentNanos())));
+        } else {
+            begin();
+        }
+    }
+
+    @Override
+    void cleanUp() {
+        if (read != null) {
+            read.cancel();
+        }
     }
 
     /** Lets the renewals of one user share their linearizable reads. Confined to the client thread. */
     static final class Confirmations {
         private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-        /** The read that has not begun yet. No earlier read proves anything about the latest renewal. */
+        /** The read that has not begun yet. A renewal that joined an earlier read would count from that read. */
         private @Nullable SharedRead next;
 
         private long earliestNanos;
 
-        Operation<MemberListResponse> nextRead(Caller caller) {
+        private Operation<Answer> nextRead(Caller caller) {
             if (next == null) {
                 next = new SharedRead(caller);
             }
@@ -91,9 +115,9 @@ final class Renewal extends Operation<OptionalLong> {
          * next.
          */
         private final class SharedRead {
-            private final Set<Operation<MemberListResponse>> waiting = new LinkedHashSet<>();
+            private final Set<Operation<Answer>> waiting = new LinkedHashSet<>();
             private final Caller caller;
-            private @Nullable Operation<MemberListResponse> read;
+            private @Nullable Operation<Answer> read;
 
             SharedRead(Caller caller) {
                 this.caller = caller;
@@ -104,14 +128,15 @@ final class Renewal extends Operation<OptionalLong> {
                 next = null;
                 earliestNanos = caller.connection().thread.now() + PAUSE_NANOS;
                 if (!waiting.isEmpty()) {
-                    read = caller.catchUp();
+                    Call<?, ?, MemberListResponse> call = caller.catchUp();
+                    read = call.map(response -> new Answer(response.getHeader().getRaftTerm(), call.sentNanos()));
                     read.start(
-                            response -> List.copyOf(waiting).forEach(each -> each.succeed(response)),
+                            answer -> List.copyOf(waiting).forEach(each -> each.succeed(answer)),
                             failure -> List.copyOf(waiting).forEach(each -> each.fail(failure)));
                 }
             }
 
-            void leave(Operation<MemberListResponse> waiter) {
+            void leave(Operation<Answer> waiter) {
                 waiting.remove(waiter);
                 if (waiting.isEmpty() && read != null) {
                     read.cancel();
