@@ -282,7 +282,8 @@ final class StreamReader {
                         continue;
                     }
                     if (LinkHeartbeat.is(message)) {
-                        // A request beside the streams may have failed. No further one is sent while they work.
+                        // A failed HTTP request to the peer marks it inactive. While the streams carry all messages,
+                        // no later request would mark it active again, so their heartbeat does.
                         link.status().activate();
                     } else {
                         inboundFilter.deliver(message);

@@ -21,9 +21,9 @@ import java.util.concurrent.TimeUnit;
  * Sends the renewals that are due together as batches, each on one stream. Waking up and opening a stream cost the
  * member far more than a renewal does. {@link #start} is for any thread; the state is confined to {@code etcd-io}.
  *
- * <p>A member serves a stream in order, and a follower asks the leader for each renewal. So no stream gets a second
- * batch, which would wait behind one that went to a dead leader. A second batch would also be slow through
- * etcd's gRPC proxy, which delays a stream's second renewal of a lease.
+ * <p>A stream carries only one batch, for two reasons. A member answers a stream in order, so a renewal that a follower
+ * has forwarded to a dead leader would delay all later batches. And etcd's gRPC proxy delays the second renewal of a
+ * lease on one stream.
  *
  * <p>A slow batch keeps handing half of its renewals to a new stream, until each has its own or the streams are many.
  * The first response to a renewal counts, whichever stream brings it.
