@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
-import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.lease.ExpirySink;
@@ -16,6 +15,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.FakeStatus;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.api.NoLeaseKeys;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
@@ -94,7 +94,7 @@ final class ForwardedRenewalsScenario {
         Access access = new Access(
                 new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS),
                 TokenProviders.none(),
-                new RequestAuthorizer(new NoLeases()),
+                new RequestAuthorizer(new NoLeaseKeys()),
                 new FakeStatus(),
                 reads,
                 (executor, then) -> then.complete(true),
@@ -159,15 +159,4 @@ final class ForwardedRenewalsScenario {
     }
 
     /** The follower's own lessor is empty. */
-    private static final class NoLeases implements LeaseKeys {
-        @Override
-        public List<ByteString> attachedKeys(long lease) {
-            return List.of();
-        }
-
-        @Override
-        public long[] leases() {
-            return new long[0];
-        }
-    }
 }

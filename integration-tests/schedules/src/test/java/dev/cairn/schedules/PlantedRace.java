@@ -165,15 +165,16 @@ enum PlantedRace {
                     "server/proxy/src/main/java/dev/cairn/proxy/rpc/ResponseTurns.java",
                     "if (!ended) {",
                     "if (true) {")),
-    /** The proxy forgets a lease whose next renewal was requested while one was in flight. */
+    /** A request sees a renewal of its lease in flight, which ends before the request joins those that wait. */
     FORGOTTEN_RENEWAL(
             Scenario.PROXY_RENEWALS,
             1,
             "requests with one outcome",
             new Edit(
                     "server/proxy/src/main/java/dev/cairn/proxy/rpc/Renewals.java",
-                    "due.add(renewal.lease());",
-                    "waiting.remove(renewal.lease());")),
+                    "synchronized (lock) {\n            if (!waiting.containsKey(lease)) {",
+                    "boolean known; synchronized (lock) { known = waiting.containsKey(lease); }"
+                            + " synchronized (lock) { if (!known && !waiting.containsKey(lease)) {")),
     /** A request looks whether it is the first of its stream before it joins the queue, which may empty meanwhile. */
     STRANDED_RENEWAL(
             Scenario.FORWARDED_RENEWALS,

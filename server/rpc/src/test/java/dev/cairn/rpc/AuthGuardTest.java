@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
-import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.TokenProviders;
+import dev.cairn.member.api.NoLeaseKeys;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.StoreOptions;
@@ -28,21 +28,10 @@ import org.junit.jupiter.api.Test;
 class AuthGuardTest {
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final StatusBoard status = new StatusBoard(1, () -> 0, NanoClock.SYSTEM);
-    private final LeaseKeys noLeases = new LeaseKeys() {
-        @Override
-        public List<ByteString> attachedKeys(long lease) {
-            return List.of();
-        }
-
-        @Override
-        public long[] leases() {
-            return new long[0];
-        }
-    };
     private final Access access = new Access(
             new AuthStore(tables, ByteString::copyFromUtf8, UserTokens.STATELESS),
             TokenProviders.none(),
-            new RequestAuthorizer(noLeases),
+            new RequestAuthorizer(new NoLeaseKeys()),
             status,
             read -> read.complete(0L),
             (executor, then) -> then.complete(true),

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
-import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.config.CommandLine;
@@ -21,6 +20,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.FakeStatus;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.api.NoLeaseKeys;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.apply.Alarms;
@@ -112,7 +112,7 @@ class ServicesTest {
 
     @Test
     void shouldAskTheLeaderWhenTheLessorIsNotPrimary() throws LeaseException {
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
         lessor.promote(System.nanoTime(), 0);
         lessor.grant(LEASE, 60, System.nanoTime());
         BindableService leases = leases(lessor)::bind;
@@ -141,7 +141,7 @@ class ServicesTest {
 
     @Test
     void shouldExtendTheLeasesWhoseRenewalsQueueOnAStream() throws LeaseException {
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), 0);
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
         lessor.promote(0, 0);
         for (long lease = 1; lease <= 2000; lease++) {
             lessor.grant(lease, 10, 0);
@@ -252,7 +252,7 @@ class ServicesTest {
     }
 
     private BindableService follower() {
-        return leases(new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), 0))::bind;
+        return leases(new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0))::bind;
     }
 
     /** Renews the leases from 1 to the count on a new stream, and ends it. */
@@ -405,7 +405,7 @@ class ServicesTest {
                 .setRole("root")
                 .build());
         users.enable();
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("secret")));
         lessor.attachedAll();
@@ -465,7 +465,7 @@ class ServicesTest {
 
     @Test
     void shouldCountAListOfLeasesOnce() throws Exception {
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
         for (int i = 0; i < 3000; i++) {
             lessor.grant(Long.MAX_VALUE - i, 60, System.nanoTime());
         }
@@ -480,7 +480,7 @@ class ServicesTest {
 
     @Test
     void shouldRefuseTheKeysOfALeaseThatCanNeverFit() throws Exception {
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("a")));
         BindableService leases = leases(lessor)::bind;
@@ -505,7 +505,7 @@ class ServicesTest {
 
     @Test
     void shouldListManyKeysOfALeaseOutsideTheEventLoop() throws LeaseException {
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.promote(System.nanoTime(), 0);
         for (int i = 0; i < 1000; i++) {
@@ -526,7 +526,7 @@ class ServicesTest {
 
     @Test
     void shouldReturnTheKeysOfALeaseOnceAllAreAttached() throws LeaseException {
-        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), new Ignoring(), System.nanoTime());
+        Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.restore();
         lessor.promote(System.nanoTime(), 0);
@@ -562,21 +562,10 @@ class ServicesTest {
     }
 
     private Access access(AuthStore users, TokenProvider tokens) {
-        LeaseKeys none = new LeaseKeys() {
-            @Override
-            public List<ByteString> attachedKeys(long lease) {
-                return List.of();
-            }
-
-            @Override
-            public long[] leases() {
-                return new long[0];
-            }
-        };
         return new Access(
                 users,
                 tokens,
-                new RequestAuthorizer(none),
+                new RequestAuthorizer(new NoLeaseKeys()),
                 status,
                 read -> read.complete(0L),
                 (executor, then) -> then.complete(true),
@@ -628,18 +617,6 @@ class ServicesTest {
         @Override
         public void transferLeadership(long toMember, Completion<Long> completion) {
             completion.fail(EtcdError.TIMEOUT_LEADER_TRANSFER);
-        }
-    }
-
-    private static final class Ignoring implements ExpirySink {
-        @Override
-        public boolean revoke(long lease) {
-            return true;
-        }
-
-        @Override
-        public boolean checkpoint(long lease, long remainingTtlSeconds) {
-            return true;
         }
     }
 

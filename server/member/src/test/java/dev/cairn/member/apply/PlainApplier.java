@@ -3,17 +3,16 @@ package dev.cairn.member.apply;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthStore;
-import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.NoLeaseKeys;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -26,20 +25,9 @@ public final class PlainApplier {
             Lessor lessor,
             ClusterChanges cluster,
             LongFunction<@Nullable Completion<MessageLite>> proposers) {
-        LeaseKeys none = new LeaseKeys() {
-            @Override
-            public List<ByteString> attachedKeys(long lease) {
-                return List.of();
-            }
-
-            @Override
-            public long[] leases() {
-                return new long[0];
-            }
-        };
         AuthApplier auth = new AuthApplier(
                 new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS),
-                new RequestAuthorizer(none),
+                new RequestAuthorizer(new NoLeaseKeys()),
                 TokenProviders.none(),
                 store::currentRevision);
         return new Applier(
