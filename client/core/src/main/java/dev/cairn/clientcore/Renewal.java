@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A leader of etcd that is cut off goes on acknowledging renewals, while its successor lets the lease expire. So a
  * renewal by a remote member counts only together with a linearizable read that shows no newer term. A leader that is
- * elected after that read gives every lease its full TTL, so the earlier of the two requests gives the time. They are
- * sent together, because two round trips behind long requests can take most of a TTL.
+ * elected after that read gives every lease its full TTL, so the TTL counts from the earlier of the two requests.
+ *
+ * <p>The read does not wait for the renewal's response. On a busy connection, two round trips can take most of a TTL.
  */
 final class Renewal extends Operation<OptionalLong> {
     private final Caller caller;
