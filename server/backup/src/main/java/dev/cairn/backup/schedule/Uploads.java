@@ -91,6 +91,9 @@ final class Uploads {
     /** When the last scan began. Confined to the thread for full backups. */
     private long scannedNanos;
 
+    /** Whether the last call of {@link #copyFulls} has made an upload. Confined to the thread for full backups. */
+    private boolean removalDue;
+
     /**
      * The bucket is known to have the segments after this full backup that a survey of the directory omits; null if it
      * may lack some. Confined to the thread for segments.
@@ -253,11 +256,14 @@ final class Uploads {
     }
 
     /**
-     * Uploads the newest full backup that the bucket needs, and then removes old objects.
+     * Uploads the newest full backup that the bucket needs, or removes old objects. The two take turns, because
+     * otherwise the bucket would grow without limit while each upload takes longer than the interval of the backups.
      *
      * @return whether to call it again soon, because more may be missing
      */
     boolean copyFulls(RateLimit rate) throws IOException {
+        boolean removesFirst = removalDue;
+        removalDue = false;
         if (!isWatching()) {
             return false;
         }
@@ -290,11 +296,12 @@ final class Uploads {
         }
         Retention retention = retention(sides);
         Full missing = missingFull(sides, retention);
-        if (missing != null) {
+        if (missing != null && (!removesFirst || newestDamage != null)) {
             boolean handingOver =
                     isHandingOver() && !recentFulls(sides, missing).isEmpty();
             if (!handingOver) {
                 copyFull(sides, missing, rate);
+                removalDue = true;
             }
             return true;
         }
@@ -304,7 +311,7 @@ final class Uploads {
             throw new IOException(damage);
         }
         expiry.apply(sides, retention, local.ends());
-        return false;
+        return missing != null;
     }
 
     private Retention retention(Sides sides) {

@@ -307,6 +307,19 @@ class UploadsTest {
                 .hasSizeLessThan(11);
     }
 
+    /** An upload takes as long as the interval here, so a newer full backup always waits when it ends. */
+    @Test
+    void shouldRemoveOldBackupsWhileUploadsNeverCatchUp() throws IOException {
+        cluster.interval = STEP;
+        cluster.bucketRetention = 2;
+        cluster.start(1, "all");
+
+        cluster.write(STEP.multipliedBy(40));
+
+        assertThat(bucket.keys(".db")).hasSizeBetween(2, 3);
+        assertThat(cluster.restoreLatest()).isGreaterThanOrEqualTo(cluster.revision() - 3);
+    }
+
     @Test
     void shouldUploadEachFileOnceIfTheBucketKeepsAll() throws IOException {
         cluster.bucketRetention = 0;
