@@ -168,7 +168,7 @@ enum PlantedRace {
     /** A request sees a renewal of its lease in flight, which ends before the request joins those that wait. */
     FORGOTTEN_RENEWAL(
             Scenario.PROXY_RENEWALS,
-            1,
+            81,
             "requests with one outcome",
             new Edit(
                     "server/proxy/src/main/java/dev/cairn/proxy/rpc/Renewals.java",
