@@ -157,6 +157,4 @@ final class ForwardedRenewalsScenario {
             return LeaseGrpc.getLeaseKeepAliveMethod();
         }
     }
-
-    /** The follower's own lessor is empty. */
 }
