@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import dev.cairn.client.EtcdException;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
@@ -27,6 +28,9 @@ final class Renewal extends Operation<OptionalLong> {
     private @Nullable Answer acknowledgement;
     private @Nullable Answer confirmation;
 
+    /** The failure of the read. It waits for the renewal's response, which may still tell that the lease has ended. */
+    private @Nullable EtcdException readFailure;
+
     /** The term in a response, and the time at which its request was sent. */
     private record Answer(long term, long sentNanos) {}
 
@@ -41,7 +45,7 @@ final class Renewal extends Operation<OptionalLong> {
         confirmation = null;
         if (caller.connection().endpoints.isRemote()) {
             read = caller.login().confirmations.nextRead(caller);
-            read.start(this::confirmed, this::fail);
+            read.start(this::confirmed, this::readFailed);
         }
         Call<?, ?, LeaseKeepAliveResponse> call = caller.repeatable(
                 LeaseGrpc.getLeaseKeepAliveMethod(),
@@ -65,7 +69,15 @@ final class Renewal extends Operation<OptionalLong> {
         conclude();
     }
 
+    private void readFailed(EtcdException failure) {
+        readFailure = failure;
+        conclude();
+    }
+
     private void conclude() {
+        if (acknowledgement != null && readFailure != null) {
+            fail(readFailure);
+        }
         if (acknowledgement == null || confirmation == null) {
             return;
         }

@@ -20,6 +20,7 @@ class RenewalTest {
 
     private final ScriptedMember member = new ScriptedMember();
     private final List<OptionalLong> results = new ArrayList<>();
+    private final List<Throwable> failures = new ArrayList<>();
     private long startNanos;
 
     @BeforeEach
@@ -27,16 +28,8 @@ class RenewalTest {
         member.remote = true;
         startNanos = member.connection.thread.now();
         Renewal renewal = new Renewal(member.client.caller.withTimeout(Duration.ofSeconds(TTL_SECONDS)), 17);
-        member.connection.thread.execute(() -> renewal.start(results::add, failure -> {}));
+        member.connection.thread.execute(() -> renewal.start(results::add, failures::add));
         member.run();
-    }
-
-    /** Behind long requests on the same connection, two round trips can take most of a TTL. */
-    @Test
-    void shouldSendTheReadBeforeTheRenewalIsAnswered() {
-        assertThat(member.answer(Status.UNAVAILABLE)).isInstanceOf(LeaseKeepAliveRequest.class);
-
-        answerRead(2);
     }
 
     @Test
@@ -81,6 +74,31 @@ class RenewalTest {
 
         assertThat(results).containsExactly(OptionalLong.empty());
         assertThat(member.isIdle()).isTrue();
+    }
+
+    @Test
+    void shouldReportAnEndedLeaseAfterTheReadHasFailed() {
+        failReadBeforeRenewal();
+
+        answerRenewal(2, 0);
+
+        assertThat(results).containsExactly(OptionalLong.empty());
+    }
+
+    @Test
+    void shouldNotCountARenewalWhoseReadHasFailed() {
+        failReadBeforeRenewal();
+
+        answerRenewal(2, TTL_SECONDS);
+
+        assertThat(results).isEmpty();
+        assertThat(failures).hasSize(1);
+    }
+
+    private void failReadBeforeRenewal() {
+        assertThat(member.answer(Status.UNAVAILABLE)).isInstanceOf(LeaseKeepAliveRequest.class);
+        assertThat(member.answer(Status.PERMISSION_DENIED)).isInstanceOf(MemberListRequest.class);
+        member.advance(Duration.ofSeconds(1));
     }
 
     private void answerRenewal(long term, long ttlSeconds) {
