@@ -91,7 +91,7 @@ final class Uploads {
     /** When the last scan began. Confined to the thread for full backups. */
     private long scannedNanos;
 
-    /** Whether the last call of {@link #copyFulls} has made an upload. Confined to the thread for full backups. */
+    /** Whether the last call of {@link #copyFulls} was an upload's turn. Confined to the thread for full backups. */
     private boolean removalDue;
 
     /**
@@ -282,21 +282,35 @@ final class Uploads {
                 timeline,
                 name -> bucket.unmark(sides.directory(), name),
                 names -> bucket.siblings(sides.directory(), names));
-        if (reach(sides.usable()) < reported) {
+        detectLoss(sides, reported);
+        recordProgress(sides.usable());
+        beginScanIfDue(sides);
+        return uploadOrRemove(sides, rate, removesFirst);
+    }
+
+    private void detectLoss(Sides sides, long reportedRevision) throws IOException {
+        if (reach(sides.usable()) < reportedRevision) {
             restorable.forget();
             LOG.atWarn()
                     .setMessage("the bucket has lost backups; uploading them again")
                     .addKeyValue("url", bucket.url())
                     .log();
         }
-        recordProgress(sides.usable());
+    }
+
+    private void beginScanIfDue(Sides sides) {
         long now = host.nanos().nanos();
         if (sides.index().beginScan(sides.stored().own(), now - scannedNanos >= SCAN_NANOS)) {
             scannedNanos = now;
         }
+    }
+
+    private boolean uploadOrRemove(Sides sides, RateLimit rate, boolean removesFirst) throws IOException {
         Retention retention = retention(sides);
         Full missing = missingFull(sides, retention);
-        if (missing != null && (!removesFirst || newestDamage != null)) {
+        // Nothing is removed while the newest full backup is damaged, so the uploads then have every turn.
+        boolean isRemovalsTurn = removesFirst && newestDamage == null;
+        if (missing != null && !isRemovalsTurn) {
             boolean handingOver =
                     isHandingOver() && !recentFulls(sides, missing).isEmpty();
             if (!handingOver) {
