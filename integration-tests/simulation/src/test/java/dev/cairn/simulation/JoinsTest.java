@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +24,9 @@ class JoinsTest {
 
     private static final int FIXED = 4;
 
+    /** Few runs set a store aside, and each change to the order of events changes which ones. */
+    private static final int FIXED_MAX = 40;
+
     /** Fewer runs say too little about the share that needs a person. */
     private static final int FRESH_RUNS_LEAST = 60;
 
@@ -34,8 +36,13 @@ class JoinsTest {
             System.out.println(run(Seed.choose()));
             return;
         }
-        List<Simulation.Outcome> outcomes =
-                LongStream.rangeClosed(1, FIXED).mapToObj(JoinsTest::run).toList();
+        List<Simulation.Outcome> outcomes = new ArrayList<>();
+        boolean setAside = false;
+        for (long seed = 1; seed <= FIXED || !setAside && seed <= FIXED_MAX; seed++) {
+            Simulation.Outcome outcome = run(seed);
+            outcomes.add(outcome);
+            setAside |= outcome.joins().setAside() > 0;
+        }
         // A simulation without events finds no bugs.
         assertThat(outcomes).anyMatch(outcome -> outcome.joins().resizes() > 1);
         assertThat(outcomes).anyMatch(outcome -> outcome.joins().setAside() > 0);
