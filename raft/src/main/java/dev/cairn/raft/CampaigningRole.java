@@ -1,7 +1,6 @@
 package dev.cairn.raft;
 
 import dev.cairn.raft.message.Message;
-import dev.cairn.raft.message.MessageType;
 
 /**
  * A role that requests votes: the common part of pre-candidates and candidates. They differ in what happens when they
@@ -11,8 +10,8 @@ sealed interface CampaigningRole extends Role permits PreCandidateRole, Candidat
     /** The votes received so far. */
     Ballot ballot();
 
-    /** The type of the vote responses that count. */
-    MessageType responseType();
+    /** Whether this response to a vote or pre-vote request can belong to the campaign of a node in this term. */
+    boolean counts(Message response, long term);
 
     /** Called when a quorum has granted its votes, and again for each later response while that quorum holds. */
     void won(RaftMachine machine);
@@ -34,8 +33,7 @@ sealed interface CampaigningRole extends Role permits PreCandidateRole, Candidat
                 yield machine.becomeFollower(message.term(), message.from()).step(machine, message);
             }
             case VOTE_RESP, PRE_VOTE_RESP -> {
-                // A candidate can still receive late pre-vote responses. They are not votes in this term.
-                if (message.type() == responseType()) {
+                if (counts(message, machine.term())) {
                     count(machine, message);
                 }
                 yield StepOutcome.ACCEPTED;

@@ -1,15 +1,15 @@
 package dev.cairn.raft;
 
+import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 
 /**
  * Requests votes in a new term, after voting for itself.
  *
  * <p>Becomes leader when a quorum has granted its votes <em>and</em> its own vote is durable, even if the other voters
- * are a quorum without it. Vote requests are sent while term and vote are still being written, so the responses can
- * arrive before that write is complete. A node that became leader before the write, and then lost it in a crash, would
- * restart in the previous term. Its voters would vote for it again, and it would lead the same term a second time, with
- * different entries at the same indexes.
+ * are a quorum without it. The requests leave only after that write (see {@link Outbox}), so correct responses cannot
+ * arrive earlier. The condition keeps it a local fact that a leader's term and log are durable, on which
+ * {@link LeaderRole} relies.
  */
 final class CandidateRole implements CampaigningRole {
     private final Ballot ballot = new Ballot();
@@ -25,8 +25,9 @@ final class CandidateRole implements CampaigningRole {
     }
 
     @Override
-    public MessageType responseType() {
-        return MessageType.VOTE_RESP;
+    public boolean counts(Message response, long term) {
+        // A candidate can still receive late pre-vote responses. They are not votes in this term.
+        return response.type() == MessageType.VOTE_RESP;
     }
 
     @Override

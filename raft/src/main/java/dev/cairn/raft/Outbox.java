@@ -12,6 +12,11 @@ import java.util.List;
  * is durable. Rejections and pre-vote responses promise nothing, but they use the same queue, so that the responses of
  * a node leave in the order in which it created them. Responses to the node itself are included: its own append
  * response and its own vote count only once they are durable, like those of every other member.
+ *
+ * <p>A vote request waits too, unlike in etcd's library. Its response names only a term, so a node must never ask twice
+ * in one term with different logs. If the request left before the write, a crash could take the term and the last
+ * entries. The node would campaign in that term again, and count late votes that were granted to its longer log. It
+ * would then lead without entries that are committed. A pre-vote request need not wait, because it elects nobody.
  */
 final class Outbox {
     private final long id;
@@ -24,7 +29,7 @@ final class Outbox {
 
     void add(Message message) {
         switch (message.type()) {
-            case APP_RESP, VOTE_RESP, PRE_VOTE_RESP -> afterAppend.add(message);
+            case APP_RESP, VOTE, VOTE_RESP, PRE_VOTE_RESP -> afterAppend.add(message);
             default -> {
                 if (message.to() == id) {
                     throw new IllegalStateException("message should not be self-addressed when sending "

@@ -1,5 +1,6 @@
 package dev.cairn.raft;
 
+import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 
 /**
@@ -20,8 +21,10 @@ final class PreCandidateRole implements CampaigningRole {
     }
 
     @Override
-    public MessageType responseType() {
-        return MessageType.PRE_VOTE_RESP;
+    public boolean counts(Message response, long term) {
+        // A granted pre-vote carries the term that was asked for. One for another term is from an earlier campaign, and
+        // would let this node depose a leader that its sender now follows.
+        return response.type() == MessageType.PRE_VOTE_RESP && (response.reject() || response.term() == term + 1);
     }
 
     @Override

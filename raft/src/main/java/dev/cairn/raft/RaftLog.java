@@ -282,13 +282,23 @@ final class RaftLog {
 
     /** Whether a membership change is committed and not yet applied. */
     boolean hasUnappliedConfChange() {
-        long low = applied + 1;
+        return !confChangesIn(applied + 1, committed).isEmpty();
+    }
+
+    /** The indexes of the membership changes after the commit index, in ascending order. */
+    List<Long> uncommittedConfChanges() {
+        return confChangesIn(committed + 1, lastIndex());
+    }
+
+    private List<Long> confChangesIn(long first, long last) {
+        List<Long> indexes = new ArrayList<>();
+        long low = first;
         try {
-            while (low <= committed) {
-                List<Entry> page = slice(low, committed + 1, SCAN_BYTES);
+            while (low <= last) {
+                List<Entry> page = slice(low, last + 1, SCAN_BYTES);
                 for (Entry entry : page) {
                     if (entry.type() != EntryType.NORMAL) {
-                        return true;
+                        indexes.add(entry.index());
                     }
                 }
                 low += page.size();
@@ -296,7 +306,7 @@ final class RaftLog {
         } catch (StorageException e) {
             throw new IllegalStateException("unapplied entries cannot be read: " + e.getMessage(), e);
         }
-        return false;
+        return indexes;
     }
 
     // Storage.

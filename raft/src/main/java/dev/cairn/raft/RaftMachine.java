@@ -41,13 +41,14 @@ import java.util.List;
  *   leader          no quorum active for an election timeout             follower        keeps both
  *   leader          applies its own removal; step down on removal on     follower        keeps both
  *   any             message of a higher term, except as below            follower        that term, no vote
+ *   not leader      commits changes of a term that a crash has taken     follower        that term, no vote
  * </pre>
  *
  * <p>Two kinds of messages of a higher term have no such effect. The first are pre-vote requests and granted pre-votes,
  * because their term is a future one. The second are vote requests that are ignored because the leader is alive:
  * check-quorum is enabled, and less than an election timeout has passed since the last message from the leader. A node
  * campaigns only if it is a voter of the current configuration, has applied all committed membership changes and has no
- * snapshot waiting to be written.
+ * snapshot waiting to be written. Of the changes in its log, all but the last count as committed.
  */
 final class RaftMachine {
     /**
@@ -205,6 +206,8 @@ final class RaftMachine {
             electionElapsedTicks = 0;
             campaign();
         } else if (!configuration.isVoter(id())) {
+            // One of these changes may make this node a voter, and the only one that can win.
+            commitSupersededConfChanges();
             // A learner never campaigns. Unlike etcd's, it still notices that the leader is silent, so that its
             // clients can move to another member.
             forgetLeader();
@@ -311,6 +314,7 @@ final class RaftMachine {
             eventLog.unpromotable();
             return;
         }
+        commitSupersededConfChanges();
         if (log.hasUnappliedConfChange()) {
             // This node could win with a quorum of the old configuration while the new configuration elects another
             // leader.
@@ -319,6 +323,43 @@ final class RaftMachine {
         }
         eventLog.startsElection(term);
         campaign(kind);
+    }
+
+    /**
+     * Commits all membership changes in the log but the last one, so that this node campaigns with a configuration that
+     * is at most one change behind its log. Only the quorums of neighbouring configurations are sure to overlap.
+     *
+     * <p>A leader proposes a change only after it has applied all earlier ones, so the second of two changes proves that
+     * the first is committed. The commit index that arrives with the second says so too, but a crash can tear a write
+     * between its entries and its hard state:
+     *
+     * <pre>
+     *   index        7         8         9
+     *   entry        put       add 4     add 5
+     *   voters       1 2 3     1 2 3 4   1 2 3 4 5
+     *   commit index 7 on disk, 8 in the hard state that was lost
+     * </pre>
+     *
+     * <p>With the voters of index 7, members 2 and 3 would elect a leader, while 1, 4 and 5 commit entries without them.
+     * A node cannot just refuse to campaign until a leader tells it the commit index: if it has the longest log, there
+     * may never be a leader.
+     */
+    private void commitSupersededConfChanges() {
+        // Founders write the first changes all at once, and a part of them is no configuration of the group.
+        if (log.committed() == 0 || config.disableConfChangeValidation()) {
+            return;
+        }
+        List<Long> changes = log.uncommittedConfChanges();
+        if (changes.size() < 2) {
+            return;
+        }
+        long lastTerm = log.last().term();
+        if (lastTerm > term) {
+            // The term was lost with the commit index. A leader of an earlier term may have other entries at these
+            // indexes, and would take the new commit index in a response for an acknowledgement of its own.
+            becomeFollower(lastTerm, Message.NONE);
+        }
+        log.commitTo(changes.get(changes.size() - 2));
     }
 
     /** Starts a campaign and requests votes from all voters. */

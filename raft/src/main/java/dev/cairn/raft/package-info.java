@@ -12,8 +12,11 @@
  * may be passed to other threads.
  *
  * <p>Behaviour and log lines are those of etcd's raft library, message by message, so that members of both kinds can
- * form one group. A violated invariant throws {@link java.lang.IllegalStateException} and leaves the node unusable. The
- * process must then stop, because continuing could lose acknowledged data.
+ * form one group. Elections are stricter: vote requests wait for the disk ({@code Outbox}), a candidate is at most one
+ * membership change behind its log ({@code RaftMachine}), and late pre-votes do not count ({@code PreCandidateRole}).
+ *
+ * <p>A violated invariant throws {@link java.lang.IllegalStateException} and leaves the node unusable. The process must
+ * then stop, because continuing could lose acknowledged data.
  *
  * <p>Code outside the core may use only this package and {@code dev.cairn.raft.message}. The packages {@code quorum},
  * {@code progress} and {@code membership} are internal.

@@ -33,10 +33,16 @@ final class InteractionScenario {
 
     private static final int ELECTION_TICKS = 3;
 
+    private final boolean ofEtcd;
     private final List<Node> nodes = new ArrayList<>();
     private List<Message> network = new ArrayList<>();
     private StringBuilder output = new StringBuilder();
     private int level;
+
+    /** @param ofEtcd whether the scenario is etcd's, which expects vote requests before asynchronous writes are done */
+    InteractionScenario(boolean ofEtcd) {
+        this.ofEtcd = ofEtcd;
+    }
 
     /** Storage whose snapshot is always the current state of the state machine. */
     private static final class ScenarioStorage implements RaftStorage {
@@ -371,6 +377,9 @@ final class InteractionScenario {
 
     private void processReady(Node node) {
         Ready ready = node.raft.ready();
+        if (ofEtcd && node.config.asyncStorageWrites()) {
+            ready = EarlyVoteRequests.in(ready);
+        }
         output.append(ScenarioText.describe(ready));
         if (!output.toString().endsWith("\n")) {
             output.append('\n');

@@ -188,7 +188,7 @@ class RaftNodeTest {
                 config(1, 2, 3).preVote(false).asyncStorageWrites(true).build());
         node.campaign();
         Ready asks = node.ready();
-        assertThat(asks.messages()).extracting(Message::type).containsExactly(MessageType.VOTE, MessageType.VOTE);
+        assertThat(asks.messages()).isEmpty();
         long term = asks.hardState().term();
 
         for (long voter : new long[] {2, 3}) {
@@ -203,7 +203,9 @@ class RaftNodeTest {
         // the same term again.
         assertThat(node.status().softState().role()).isEqualTo(RaftRole.CANDIDATE);
 
-        Objects.requireNonNull(asks.storageAppend()).responses().forEach(node::step);
+        Objects.requireNonNull(asks.storageAppend()).responses().stream()
+                .filter(response -> response.to() == 1)
+                .forEach(node::step);
         assertThat(node.status().softState()).isEqualTo(new SoftState(1, RaftRole.LEADER));
     }
 

@@ -23,6 +23,9 @@ import org.junit.jupiter.api.Timeout;
  * Go downloads in the version that {@code integration-tests/oracle/go.mod} pins. {@code -Dcairn.raft.scenarios} can
  * name the directory of that module instead. With {@code -Dcairn.raft.rewrite=true}, the actual output replaces the
  * expected output of the project's scenarios: review the changes before you keep them.
+ *
+ * <p>etcd's scenarios differ from this core in one point: with asynchronous storage writes, they send vote requests
+ * before the write. {@link EarlyVoteRequests} moves these messages for them, so that all else is still compared.
  */
 class ScenarioTest {
     private static final Path OWN = Path.of("src", "test", "resources", "scenarios");
@@ -31,7 +34,7 @@ class ScenarioTest {
 
     @TestFactory
     Stream<DynamicTest> shouldReplayOwnScenarios() {
-        return replayAll(OWN::resolve, Boolean.getBoolean("cairn.raft.rewrite"));
+        return replayAll(OWN::resolve, false, Boolean.getBoolean("cairn.raft.rewrite"));
     }
 
     @TestFactory
@@ -42,7 +45,7 @@ class ScenarioTest {
             go("mod", "download", MODULE);
         }
         String folder = given.isEmpty() ? go("list", "-m", "-f", "{{.Dir}}", MODULE) : given;
-        return replayAll(kind -> Path.of(folder, kind.equals("interaction") ? "" : kind, "testdata"), false);
+        return replayAll(kind -> Path.of(folder, kind.equals("interaction") ? "" : kind, "testdata"), true, false);
     }
 
     /** Returns the last line of the output. Skips the test if Go is not installed. */
@@ -67,17 +70,17 @@ class ScenarioTest {
         }
     }
 
-    private static Stream<DynamicTest> replayAll(Function<String, Path> folderOfKind, boolean rewrite) {
+    private static Stream<DynamicTest> replayAll(Function<String, Path> folderOfKind, boolean ofEtcd, boolean rewrite) {
         return Stream.of("interaction", "quorum", "confchange")
                 .flatMap(kind -> files(folderOfKind.apply(kind)).stream()
                         .map(file -> DynamicTest.dynamicTest(
                                 kind + "/" + file.getFileName(),
-                                () -> replay(file, runner(kind).get(), rewrite))));
+                                () -> replay(file, runner(kind, ofEtcd).get(), rewrite))));
     }
 
-    private static Supplier<Function<ScenarioFile.Command, String>> runner(String kind) {
+    private static Supplier<Function<ScenarioFile.Command, String>> runner(String kind, boolean ofEtcd) {
         return () -> switch (kind) {
-            case "interaction" -> new InteractionScenario()::run;
+            case "interaction" -> new InteractionScenario(ofEtcd)::run;
             case "quorum" -> new QuorumScenario()::run;
             default -> new ConfChangeScenario()::run;
         };

@@ -93,6 +93,12 @@ public final class RaftLoop implements Duty {
     /** The number of appends that the log has not reported as durable. */
     private int pendingAppends;
 
+    /**
+     * The ticks for which a candidate still waits before its election timer runs. The voters begin to write their votes
+     * only when the candidate has written its own, and get as much time as that took.
+     */
+    private int voterWriteTicks;
+
     /** The last index that was given to the log, now and {@link #ticksSinceMark} ticks ago. */
     private long appendedIndex;
 
@@ -285,9 +291,12 @@ public final class RaftLoop implements Duty {
 
     private int tick(long nowNanos) {
         int skipped = parts.inbox().takeSkippedTicks();
-        // An election does not time out while this member writes its vote. Otherwise slow disks would elect nobody.
+        // An election does not time out while votes are written. Otherwise slow disks would elect nobody.
         boolean writing = softState.leader() == 0 && pendingAppends > 0;
-        boolean ticking = !writing && (!parts.log().isFull() || softState.role() == RaftRole.LEADER);
+        boolean candidate = softState.role() == RaftRole.CANDIDATE;
+        voterWriteTicks = candidate ? voterWriteTicks : 0;
+        boolean waiting = writing || voterWriteTicks > 0;
+        boolean ticking = !waiting && (!parts.log().isFull() || softState.role() == RaftRole.LEADER);
         for (int i = 0; i < skipped && softState.leader() == 0 && ticking; i++) {
             raft.tick();
         }
@@ -299,6 +308,8 @@ public final class RaftLoop implements Duty {
         if (ticking) {
             heartbeats.beforeTick(nowNanos);
             raft.tick();
+        } else if (candidate && waiting) {
+            voterWriteTicks += writing ? 1 : -1;
         }
         if (++ticksSinceMark == OVERTAKE_TICKS) {
             overtaken = storage.lastIndex() < markedIndex && markedIndex <= hardState.commit();

@@ -53,6 +53,34 @@ class SlowDiskTest {
     }
 
     @Test
+    void shouldAskForVotesAfterItsWriteAndWaitAsLongForTheWritesOfTheVoters() throws IOException {
+        member.diskHangs = true;
+        member.receive(fromOther(MessageType.TIMEOUT_NOW, TERM));
+        member.tick(50);
+        assertThat(member.sent).noneMatch(message -> message.type() == MessageType.VOTE);
+        member.diskHangs = false;
+        member.settle();
+        assertThat(member.sent).anyMatch(message -> message.type() == MessageType.VOTE);
+
+        member.tick(50);
+        member.receive(fromOther(MessageType.VOTE_RESP, TERM + 1));
+        assertThat(member.loops.status.leader()).isEqualTo(MemberLoops.ID);
+    }
+
+    @Test
+    void shouldCampaignAgainIfTheVotersTakeMuchLongerThanItsOwnWrite() throws IOException {
+        member.diskHangs = true;
+        member.receive(fromOther(MessageType.TIMEOUT_NOW, TERM));
+        member.tick(50);
+        member.diskHangs = false;
+        member.settle();
+        member.sent.clear();
+
+        member.tick(50 + 20);
+        assertThat(member.sent).anyMatch(message -> message.term() == TERM + 2);
+    }
+
+    @Test
     void shouldBeOvertakenOnlyWhileOthersHaveCommittedWhatItStillWrites() throws IOException {
         member.diskHangs = true;
         Entry entry = new Entry(TERM, 2, EntryType.NORMAL, ByteString.EMPTY);
