@@ -56,25 +56,13 @@ public final class AuthStore {
     private static final ByteString OFF = ByteString.copyFrom(new byte[] {0});
     private static final String ROOT = AuthSnapshot.ROOT;
 
-    /** Hashes a clear-text password with bcrypt. */
-    public interface Hasher {
-        ByteString hash(String password) throws AuthException;
-    }
-
     private final Tables tables;
-    private final Hasher hasher;
     private final UserTokens tokens;
     private volatile AuthSnapshot snapshot = new AuthSnapshot(false, 1, Map.of(), Map.of());
 
-    /**
-     * Creates a store without users; {@link #restore} loads those of the tables.
-     *
-     * @param hasher hashes the clear-text passwords that members older than 3.6 put into the log; called by the apply
-     *     loop, as on those members
-     */
-    public AuthStore(Tables tables, Hasher hasher, UserTokens tokens) {
+    /** Creates a store without users; {@link #restore} loads those of the tables. */
+    public AuthStore(Tables tables, UserTokens tokens) {
         this.tables = tables;
-        this.hasher = hasher;
         this.tokens = tokens;
     }
 
@@ -187,7 +175,7 @@ public final class AuthStore {
                 .setName(ByteString.copyFromUtf8(request.getName()))
                 .setOptions(options);
         if (!options.getNoPassword()) {
-            user.setPassword(password(request.getPassword(), request.getHashedPassword()));
+            user.setPassword(password(request.getName(), request.getPassword(), request.getHashedPassword()));
         }
         commitUser(user.build());
     }
@@ -211,7 +199,7 @@ public final class AuthStore {
         User user = user(request.getName());
         User.Builder changed = user.toBuilder().clearPassword();
         if (!user.getOptions().getNoPassword()) {
-            changed.setPassword(password(request.getPassword(), request.getHashedPassword()));
+            changed.setPassword(password(request.getName(), request.getPassword(), request.getHashedPassword()));
         }
         tokens.invalidateUser(request.getName());
         commitUser(changed.build());
@@ -350,10 +338,10 @@ public final class AuthStore {
     }
 
     /** The password hash to store: the one from the log entry, or that of a clear-text password. */
-    private ByteString password(String clear, String hashed) throws AuthException {
+    private ByteString password(String user, String clear, String hashed) throws AuthException {
         try {
             if (!clear.isEmpty() && hashed.isEmpty()) {
-                return hasher.hash(clear);
+                return LoggedPasswords.hash(user, clear, snapshot.revision());
             }
             return decoded(hashed);
         } catch (AuthException | IllegalArgumentException e) {

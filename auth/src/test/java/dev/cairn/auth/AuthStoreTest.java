@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.mvcc.Table;
 import dev.cairn.proto.authpb.Permission;
@@ -33,8 +34,7 @@ class AuthStoreTest {
     private final UserTokens tokens = recordingIn(invalidated);
 
     private final MemoryTables tables = new MemoryTables();
-    private final AuthStore store =
-            new AuthStore(tables, password -> ByteString.copyFromUtf8("hash of " + password), tokens);
+    private final AuthStore store = new AuthStore(tables, tokens);
 
     private static UserTokens recordingIn(List<String> invalidated) {
         return new UserTokens() {
@@ -65,6 +65,24 @@ class AuthStoreTest {
         assertRefused(AuthError.NOT_ENABLED, () -> store.authenticate("root"));
         assertThat(store.snapshot().revision()).isEqualTo(1);
         assertThat(invalidated).isEmpty();
+    }
+
+    @Test
+    void shouldStoreTheSameHashOfALoggedPasswordOnEachMember() throws AuthException {
+        AuthStore other = new AuthStore(new MemoryTables(), UserTokens.STATELESS);
+        for (AuthStore member : List.of(store, other)) {
+            for (String name : List.of("a", "b")) {
+                member.addUser(AuthUserAddRequest.newBuilder()
+                        .setName(name)
+                        .setPassword("x")
+                        .build());
+            }
+        }
+        ByteString hash = store.snapshot().user("a").getPassword();
+        assertThat(PasswordHasher.matches(hash, "x")).isTrue();
+        assertThat(hash)
+                .isEqualTo(other.snapshot().user("a").getPassword())
+                .isNotEqualTo(store.snapshot().user("b").getPassword());
     }
 
     @Test
@@ -289,7 +307,7 @@ class AuthStoreTest {
         grant("r1", Permission.Type.READ, "a", "");
         store.enable();
 
-        AuthStore restarted = new AuthStore(tables, ByteString::copyFromUtf8, tokens);
+        AuthStore restarted = new AuthStore(tables, tokens);
         restarted.restore();
         assertThat(restarted.snapshot().isEnabled()).isTrue();
         assertThat(restarted.snapshot().revision()).isEqualTo(7);
@@ -309,7 +327,7 @@ class AuthStoreTest {
         grantRole("root", "root");
         store.enable();
         List<String> lost = new ArrayList<>();
-        AuthStore behind = new AuthStore(tables, ByteString::copyFromUtf8, recordingIn(lost));
+        AuthStore behind = new AuthStore(tables, recordingIn(lost));
         behind.restore();
 
         store.changePassword(AuthUserChangePasswordRequest.newBuilder()
@@ -392,7 +410,7 @@ class AuthStoreTest {
     private void addUser(String name, String password) throws AuthException {
         store.addUser(AuthUserAddRequest.newBuilder()
                 .setName(name)
-                .setPassword(password)
+                .setHashedPassword(base64("hash of " + password))
                 .build());
     }
 

@@ -72,7 +72,7 @@ class RequestAuthorizerTest {
         }
     };
     private final RequestAuthorizer authorizer = new RequestAuthorizer(leaseKeys);
-    private final AuthStore store = new AuthStore(new MemoryTables(), ByteString::copyFromUtf8, UserTokens.STATELESS);
+    private final AuthStore store = new AuthStore(new MemoryTables(), UserTokens.STATELESS);
 
     @BeforeEach
     void setUp() throws AuthException {
@@ -80,7 +80,7 @@ class RequestAuthorizerTest {
         for (String user : new String[] {"root", "alice", "bob"}) {
             store.addUser(AuthUserAddRequest.newBuilder()
                     .setName(user)
-                    .setPassword("x")
+                    .setHashedPassword("eA==")
                     .build());
         }
         for (String role : new String[] {"r1", "rw"}) {
@@ -531,7 +531,7 @@ class RequestAuthorizerTest {
     @Test
     void shouldAgreeWithModelThatChecksEachKey() {
         Seed.forEach(200, random -> {
-            AuthStore store = new AuthStore(new MemoryTables(), ByteString::copyFromUtf8, UserTokens.STATELESS);
+            AuthStore store = new AuthStore(new MemoryTables(), UserTokens.STATELESS);
             boolean[] read = new boolean[CELLS];
             boolean[] write = new boolean[CELLS];
             store.restore();

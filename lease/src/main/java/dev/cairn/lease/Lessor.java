@@ -206,14 +206,20 @@ public final class Lessor implements LeaseAttachments {
         });
     }
 
+    /** As {@link #grantExactly}, after raising the TTL to this member's minimum. */
+    public long grant(long id, long ttlSeconds, long nowNanos) throws LeaseException {
+        return grantExactly(id, Math.max(ttlSeconds, options.minTtlSeconds()), nowNanos);
+    }
+
     /**
-     * Grants a lease.
+     * Grants a lease, and stores its TTL as it is. While this member leads, the lease still lives for at least this
+     * member's minimum TTL, as after {@link #restore}.
      *
      * @param id from {@link #freeId}, or chosen by the client
-     * @return the granted TTL: the requested one, but at least the minimum TTL
+     * @return the granted TTL
      * @throws LeaseException TTL_TOO_LARGE, LEASE_EXISTS, or LEASE_NOT_FOUND for {@link #NO_LEASE}
      */
-    public long grant(long id, long ttlSeconds, long nowNanos) throws LeaseException {
+    public long grantExactly(long id, long ttlSeconds, long nowNanos) throws LeaseException {
         if (id == NO_LEASE) {
             throw new LeaseException(LeaseException.Reason.LEASE_NOT_FOUND);
         }
@@ -224,7 +230,7 @@ public final class Lessor implements LeaseAttachments {
             throw new LeaseException(LeaseException.Reason.LEASE_EXISTS);
         }
         Lease lease = new Lease(id, Math.max(ttlSeconds, options.minTtlSeconds()), 0);
-        tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, lease.ttlSeconds, 0));
+        tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, ttlSeconds, 0));
         synchronized (lock) {
             ExpiryWheel wheel = this.wheel;
             if (wheel != null) {
@@ -237,8 +243,8 @@ public final class Lessor implements LeaseAttachments {
             // Last, so that no renewal finds a lease without an expiry.
             leases.put(id, lease);
         }
-        meter.onGrant(lease.ttlSeconds);
-        return lease.ttlSeconds;
+        meter.onGrant(ttlSeconds);
+        return ttlSeconds;
     }
 
     /**
@@ -281,7 +287,11 @@ public final class Lessor implements LeaseAttachments {
             return;
         }
         lease.checkpointSeconds = Math.max(0, remainingTtlSeconds);
-        tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, lease.ttlSeconds, lease.checkpointSeconds));
+        // The TTL in memory may be raised to this member's minimum, so the row keeps its own.
+        ByteString key = LeaseFormat.key(id);
+        long ttlSeconds = LeaseFormat.parse(key, Objects.requireNonNull(tables.get(Table.LEASE, key)))
+                .getTTL();
+        tables.put(Table.LEASE, key, LeaseFormat.value(id, ttlSeconds, lease.checkpointSeconds));
         synchronized (lock) {
             lease.checkpointOffered &= lease.checkpointSeconds > 0;
             ExpiryWheel wheel = this.wheel;

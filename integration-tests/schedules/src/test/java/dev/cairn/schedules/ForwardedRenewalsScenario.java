@@ -2,7 +2,6 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
@@ -92,7 +91,7 @@ final class ForwardedRenewalsScenario {
         ReadGate reads = read -> read.complete(1L);
         Proposer proposer = (request, completion) -> completion.fail(EtcdError.TIMEOUT);
         Access access = new Access(
-                new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS),
+                new AuthStore(store, UserTokens.STATELESS),
                 TokenProviders.none(),
                 new RequestAuthorizer(new NoLeaseKeys()),
                 new FakeStatus(),

@@ -1,6 +1,5 @@
 package dev.cairn.simulation;
 
-import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberCore;
@@ -22,7 +21,6 @@ import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.simulation.SimThreads.Loop;
-import dev.cairn.simulation.device.SimSecureRandom;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.storage.install.IncomingSnapshots;
 import dev.cairn.watch.WatchHub;
@@ -85,7 +83,6 @@ final class SimProcess {
                 config,
                 boot,
                 TokenProviders.none(),
-                new PasswordHasher(new SimSecureRandom(chance.split()), config.bcryptCost()),
                 new MemberMeter(world.metrics(), machine.id(), config),
                 new SimEnvironment(world, machine, this, chance));
         cluster = core.replication().cluster();

@@ -104,7 +104,7 @@ final class SimTrim {
         // The strict check reads the real clock, so it is off. The rules above are stricter.
         PeerActivity peers = new SimPeers(world, leader.member(), leader, leader.inbox);
         Clock clock = Clock.fixed(Instant.EPOCH, ZoneOffset.UTC);
-        new Reconfiguration(leader.cluster, leader.control, false, peers, clock, error -> {})
+        new Reconfiguration(leader.cluster, leader.control, leader.reads, 1, false, peers, clock, error -> {})
                 .remove(member.id(), Completion.of(removed, error -> asked = null));
     }
 }

@@ -197,7 +197,8 @@ final class Simulation {
 
     /** Creates a machine for a member that founds the cluster or joins it. */
     SimMember newMember(Member member) {
-        List<String> flags = List.of();
+        // A setting that differs between members must not change what they store.
+        List<String> flags = List.of("--max-learners=" + (1 + (member.id() & 1)));
         if (joinFaults != null) {
             // The stateful set gives it the real list before it starts.
             flags = Options.joinFlags(member, List.of(member));

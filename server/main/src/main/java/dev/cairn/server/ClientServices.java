@@ -84,6 +84,8 @@ final class ClientServices {
         return new Reconfiguration(
                 replication.cluster(),
                 replication.control(),
+                replication.reads(),
+                resources.config.maxLearners(),
                 resources.config.strictReconfigCheck(),
                 replication.peers(),
                 Clock.systemUTC(),

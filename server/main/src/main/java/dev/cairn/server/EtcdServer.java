@@ -111,12 +111,7 @@ public final class EtcdServer implements AutoCloseable {
         var environment = new ServerEnvironment(resources, this::copyRefusal);
         try {
             return new MemberCore(
-                    resources.config,
-                    resources.state(),
-                    resources.credentials.tokens(),
-                    resources.credentials.hasher(),
-                    resources.meter,
-                    environment);
+                    resources.config, resources.state(), resources.credentials.tokens(), resources.meter, environment);
         } catch (RuntimeException e) {
             // The parts load their tables, which may be damaged. A repair in this process needs the files closed.
             resources.files.audit.close();

@@ -63,10 +63,12 @@ public final class Leases {
                 replication.requestTimeout());
     }
 
+    static LessorOptions options(ServerConfig config) {
+        return LessorOptions.forElection(config.electionTicks(), (int) config.heartbeatIntervalMillis());
+    }
+
     private static LessorOptions options(ServerConfig config, LeaseLimits limits) {
-        LessorOptions options = LessorOptions.forElection(
-                        config.electionTicks(), (int) config.heartbeatIntervalMillis())
-                .withLimits(limits);
+        LessorOptions options = options(config).withLimits(limits);
         return config.isEnabled(FeatureGate.LEASE_CHECKPOINT)
                 ? options.withCheckpointInterval(limits.checkpointIntervalSeconds())
                 : options;

@@ -1,7 +1,6 @@
 package dev.cairn.member;
 
 import dev.cairn.auth.AuthStore;
-import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
@@ -25,7 +24,6 @@ import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,9 +34,6 @@ import org.jspecify.annotations.Nullable;
  * running member makes. No lease expires. Stateless; the caller's thread is the apply loop.
  */
 public final class LogReplay {
-    /** For entries of old releases of etcd, which hold passwords and not their hashes. */
-    private static final int BCRYPT_COST = 10;
-
     private LogReplay() {}
 
     /** Applies those of the entries that follow the store's applied index, whether they are committed or not. */
@@ -55,14 +50,13 @@ public final class LogReplay {
     }
 
     private static Applier applier(MvccStore store) {
-        // The timing of elections only affects the expiry of leases.
+        // The settings of the member are unknown. They count only for entries that do not name their own.
         Lessor lessor =
                 new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, NanoClock.SYSTEM.nanos());
         lessor.restore();
         store.setLeases(lessor);
         TokenProvider tokens = TokenProviders.none();
-        PasswordHasher hasher = new PasswordHasher(new SecureRandom(), BCRYPT_COST);
-        AuthStore users = new AuthStore(store, hasher::hash, tokens.users());
+        AuthStore users = new AuthStore(store, tokens.users());
         users.restore();
         Cluster cluster = new Cluster(new MemberIdentity(0, 0), store);
         return new Applier(

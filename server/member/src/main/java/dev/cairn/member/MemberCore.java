@@ -1,7 +1,6 @@
 package dev.cairn.member;
 
 import dev.cairn.auth.AuthStore;
-import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.access.RootProposer;
 import dev.cairn.member.access.TokenProvider;
@@ -78,7 +77,6 @@ public final class MemberCore {
             ServerConfig config,
             RecoveredState state,
             TokenProvider tokens,
-            PasswordHasher hasher,
             MemberMeter meter,
             MemberEnvironment environment) {
         this.config = config;
@@ -88,7 +86,7 @@ public final class MemberCore {
         MemoryPlan memory = state.store().memory();
         memory.account(MemoryUse.STORE).measure(state.store()::memoryBytes);
         AtomicLong appliedIndex = new AtomicLong(state.store().appliedState().index());
-        AuthStore users = new AuthStore(state.store(), hasher::hash, tokens.users());
+        AuthStore users = new AuthStore(state.store(), tokens.users());
         users.restore();
 
         replication = new Replication(config, state, appliedIndex::get, meter, environment);

@@ -17,6 +17,7 @@ import dev.cairn.member.loop.RequestIds;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.loop.TimeoutCause;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.membership.QuorumContact;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
@@ -68,6 +69,8 @@ public final class Replication {
         logReader = new LogReader(state.wal().entries(), environment::wakeLogReader, environment::wakeRaft);
         loggedEntries =
                 new LoggedEntries(state.raftStorage(), logReader, config.snapshotCatchupEntries(), limits, clock);
+        var settings =
+                new EntrySettings(config.maxLearners(), Leases.options(config).minTtlSeconds());
         proposals = new Proposals(
                 ids,
                 status,
@@ -77,11 +80,12 @@ public final class Replication {
                 new TimeoutCause(
                         status, config.electionTimeoutMillis(), new QuorumContact(cluster, status, peers)::heldSince),
                 limits,
+                settings,
                 environment::wakeRaft,
                 clock);
         internalProposer = new MeteredProposer(proposals, meter.server());
-        control =
-                new RaftControl(limits, ids, status, timeoutMillis, environment::removed, environment::wakeRaft, clock);
+        control = new RaftControl(
+                limits, settings, ids, status, timeoutMillis, environment::removed, environment::wakeRaft, clock);
         reads = new ReadIndexQueue(
                 limits, status, ids, timeoutMillis, environment::readExecutor, meter, environment::wakeRaft, clock);
         replica = config.replica() ? new Replica(cluster, status, reads, config.replicaMaxLag(), clock) : null;

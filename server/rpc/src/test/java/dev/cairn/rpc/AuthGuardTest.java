@@ -3,7 +3,6 @@ package dev.cairn.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
@@ -29,7 +28,7 @@ class AuthGuardTest {
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final StatusBoard status = new StatusBoard(1, () -> 0, NanoClock.SYSTEM);
     private final Access access = new Access(
-            new AuthStore(tables, ByteString::copyFromUtf8, UserTokens.STATELESS),
+            new AuthStore(tables, UserTokens.STATELESS),
             TokenProviders.none(),
             new RequestAuthorizer(new NoLeaseKeys()),
             status,

@@ -374,8 +374,15 @@ class ServicesTest {
     void shouldAnswerAPromotionWithTheMembers() {
         cluster.add(new Member(SELF, List.of("http://h:1"), false, "self", List.of()));
         cluster.add(new Member(OTHER, List.of("http://h:2"), true, "other", List.of()));
-        Reconfiguration changes =
-                new Reconfiguration(cluster, new Group(), true, PeerActivity.NONE, Clock.systemUTC(), promotion -> {});
+        Reconfiguration changes = new Reconfiguration(
+                cluster,
+                new Group(),
+                read -> read.complete(1L),
+                1,
+                true,
+                PeerActivity.NONE,
+                Clock.systemUTC(),
+                promotion -> {});
         ClusterService service = new ClusterService(
                 cluster, changes, (id, token, answer) -> answer.fail(EtcdError.NO_LEADER), reads, headers);
 
@@ -396,7 +403,7 @@ class ServicesTest {
     void shouldNotNameAKeyThatIsAttachedAfterThePermissionsWereChecked() throws Exception {
         Outcome.Start defaults = (Outcome.Start) CommandLine.read(List.of(), Map.of());
         TokenProvider tokens = TokenProviders.open(defaults.config(), new SecureRandom(), () -> 0, () -> false);
-        AuthStore users = new AuthStore(store, ByteString::copyFromUtf8, tokens.users());
+        AuthStore users = new AuthStore(store, tokens.users());
         for (String name : List.of("root", "alice")) {
             users.addUser(AuthUserAddRequest.newBuilder().setName(name).build());
         }
@@ -558,7 +565,7 @@ class ServicesTest {
     }
 
     private Access withoutAuthentication() {
-        return access(new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS), TokenProviders.none());
+        return access(new AuthStore(store, UserTokens.STATELESS), TokenProviders.none());
     }
 
     private Access access(AuthStore users, TokenProvider tokens) {

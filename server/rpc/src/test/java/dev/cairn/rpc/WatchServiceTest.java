@@ -42,7 +42,7 @@ class WatchServiceTest {
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final StatusBoard status = new StatusBoard(1, () -> 0, NanoClock.SYSTEM);
     private final Access access = new Access(
-            new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS),
+            new AuthStore(store, UserTokens.STATELESS),
             TokenProviders.none(),
             new RequestAuthorizer(new NoLeaseKeys()),
             status,

@@ -15,7 +15,7 @@ enum SharedSetting {
     MAX_REQUEST_BYTES(ServerConfig::maxRequestBytes, "a request passes at one member and fails at another"),
     MAX_TXN_OPS(ServerConfig::maxTxnOps, "a transaction passes at one member and fails at another"),
     MAX_CONCURRENT_STREAMS(ServerConfig::maxConcurrentStreams, "a client's calls wait at one member only"),
-    MAX_LEARNERS(ServerConfig::maxLearners, "the members can disagree about adding a learner"),
+    MAX_LEARNERS(ServerConfig::maxLearners, "one member adds a learner that another refuses"),
     HEARTBEAT_INTERVAL(ServerConfig::heartbeatIntervalMillis, "a follower may give up on a sound leader"),
     ELECTION_TIMEOUT(ServerConfig::electionTimeoutMillis, "a follower may give up on a sound leader"),
     PRE_VOTE(ServerConfig::preVote, "a member without it deposes the leader when it returns"),

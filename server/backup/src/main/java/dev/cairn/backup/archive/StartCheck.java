@@ -1,6 +1,5 @@
 package dev.cairn.backup.archive;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.lease.ExpirySink;
@@ -29,8 +28,7 @@ final class StartCheck {
                         + " until 'etcdctl alarm disarm'");
             }
             new Lessor(tables, new LessorOptions(1, 0), ExpirySink.NONE, 0).restore();
-            // Loading hashes no password.
-            new AuthStore(tables, password -> ByteString.EMPTY, UserTokens.STATELESS).restore();
+            new AuthStore(tables, UserTokens.STATELESS).restore();
         } catch (IllegalStateException e) {
             found.add("a restored member cannot start: " + e.getMessage());
         }

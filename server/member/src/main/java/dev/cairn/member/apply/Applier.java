@@ -14,6 +14,7 @@ import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.V2Entry;
 import dev.cairn.member.membership.ConfStateFormat;
+import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
@@ -50,7 +51,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The changes of an entry and its index become durable together, so a restarted member continues with the entry
  * after the last durable one. A result that depends only on the entry and the state before it must be the same on all
- * members. This includes refusals.
+ * members. This includes refusals. So no setting of this member may take part in it: see {@link EntrySettings}.
  *
  * <p>When no caller waits for the response (on other members, in a replay), no key-values are read for it, so that an
  * entry costs only its writes.
@@ -255,7 +256,7 @@ public final class Applier {
             return revocation.toResult();
         }
         if (request.hasLeaseGrant()) {
-            return grant(request.getLeaseGrant());
+            return grant(request.getLeaseGrant(), EntrySettings.hasFinalTtl(request));
         }
         if (request.hasCompaction()) {
             return compact(request.getCompaction(), proposer);
@@ -311,8 +312,10 @@ public final class Applier {
         return answer;
     }
 
-    private LeaseGrantResponse grant(LeaseGrantRequest request) throws LeaseException {
-        long ttl = lessor.grant(request.getID(), request.getTTL(), clock.nanos());
+    private LeaseGrantResponse grant(LeaseGrantRequest request, boolean hasFinalTtl) throws LeaseException {
+        long ttl = hasFinalTtl
+                ? lessor.grantExactly(request.getID(), request.getTTL(), clock.nanos())
+                : lessor.grant(request.getID(), request.getTTL(), clock.nanos());
         return LeaseGrantResponse.newBuilder()
                 .setHeader(header())
                 .setID(request.getID())

@@ -31,7 +31,7 @@ public final class ClusterChanges {
     private final Runnable snapshotForced;
 
     /**
-     * @param learnersMax the most learners that the cluster may have
+     * @param learnersMax the limit on learners for the entries of etcd and of earlier builds, which do not name one
      * @param snapshotForced requests a Raft snapshot at the entry that is being applied
      */
     public ClusterChanges(Cluster cluster, int learnersMax, ChangeListener listener, Runnable snapshotForced) {

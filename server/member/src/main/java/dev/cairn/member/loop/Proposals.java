@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.thread.Mailbox;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.QueueView;
@@ -71,6 +72,7 @@ public final class Proposals implements Proposer {
     }
 
     private final LoopLimits limits;
+    private final EntrySettings settings;
     private final RequestIds ids;
     private final MemberStatus status;
     private final long requestBytesMax;
@@ -98,11 +100,13 @@ public final class Proposals implements Proposer {
             boolean revocationsFirst,
             TimeoutCause timeoutCause,
             LoopLimits limits,
+            EntrySettings settings,
             Runnable wake,
             NanoClock clock) {
         this.clock = clock;
         this.revocationsFirst = revocationsFirst;
         this.timeoutCause = timeoutCause;
+        this.settings = settings;
         this.ids = ids;
         this.status = status;
         this.requestBytesMax = requestBytesMax;
@@ -123,6 +127,7 @@ public final class Proposals implements Proposer {
         long id = ids.next();
         // Keeps the other fields of the header: the caller may have set the user name and auth revision.
         request.getHeaderBuilder().setID(id);
+        settings.writeInto(request);
         ByteString data = request.build().toByteString();
         if (data.size() > requestBytesMax) {
             completion.fail(EtcdError.REQUEST_TOO_LARGE);

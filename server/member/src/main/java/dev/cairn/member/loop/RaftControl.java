@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.ChangeListener;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.thread.Mailbox;
 import dev.cairn.member.thread.NanoClock;
@@ -64,6 +65,7 @@ public final class RaftControl implements RaftGroup, ChangeListener {
     }
 
     private final int waitingMax;
+    private final EntrySettings settings;
     private final RequestIds ids;
     private final StatusBoard status;
     private final long timeoutNanos;
@@ -86,6 +88,7 @@ public final class RaftControl implements RaftGroup, ChangeListener {
      */
     public RaftControl(
             LoopLimits limits,
+            EntrySettings settings,
             RequestIds ids,
             StatusBoard status,
             long timeoutMillis,
@@ -93,6 +96,7 @@ public final class RaftControl implements RaftGroup, ChangeListener {
             Runnable wake,
             NanoClock clock) {
         this.clock = clock;
+        this.settings = settings;
         this.ids = ids;
         this.status = status;
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
@@ -106,7 +110,8 @@ public final class RaftControl implements RaftGroup, ChangeListener {
     @Override
     public void change(ConfChangeType type, long memberId, ByteString context, Completion<Cluster.View> completion) {
         long id = ids.next();
-        Change change = new Change(new ConfChange(id, type, memberId, context), completion, deadline());
+        ConfChange proposed = new ConfChange(id, type, memberId, settings.writeInto(type, context));
+        Change change = new Change(proposed, completion, deadline());
         if (changes.size() >= waitingMax) {
             completion.fail(EtcdError.TOO_MANY_REQUESTS);
             return;

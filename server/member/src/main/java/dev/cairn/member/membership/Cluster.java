@@ -84,7 +84,11 @@ public final class Cluster {
             return member(id) != null || removed.contains(id);
         }
 
-        /** Returns why the addition or promotion is refused; null when it is allowed. */
+        /**
+         * Returns why the addition or promotion is refused; null when it is allowed.
+         *
+         * @param learnersMax the limit on learners for a change that does not name its own
+         */
         public @Nullable Refusal check(MemberFormat.Change change, int learnersMax) {
             long id = change.member().id();
             if (removed.contains(id)) {
@@ -104,7 +108,8 @@ public final class Cluster {
                 return Refusal.PEER_URL_EXISTS;
             }
             if (change.member().learner()
-                    && members.stream().filter(Member::learner).count() >= learnersMax) {
+                    && members.stream().filter(Member::learner).count()
+                            >= change.learnersMax().orElse(learnersMax)) {
                 return Refusal.TOO_MANY_LEARNERS;
             }
             return null;

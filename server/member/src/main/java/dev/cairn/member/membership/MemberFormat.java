@@ -10,6 +10,7 @@ import java.io.StringReader;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * A member as JSON, with the keys in etcd's order. It is the value in the {@code members} bucket and the context of a
@@ -17,6 +18,8 @@ import java.util.List;
  * omitted when empty.
  *
  * <pre>{"id":N,"peerURLs":["..."],"isLearner":true,"name":"...","clientURLs":["..."],"isPromote":true}</pre>
+ *
+ * <p>The context that adds a learner may end with {@code "maxLearners":N}, see {@link EntrySettings}.
  */
 public final class MemberFormat {
     private MemberFormat() {}
@@ -25,17 +28,32 @@ public final class MemberFormat {
      * The context of a configuration change.
      *
      * @param promote whether the change turns an existing learner into a voter
+     * @param learnersMax the proposer's limit on learners; empty if the change does not name one
      */
-    public record Change(Member member, boolean promote) {}
+    public record Change(Member member, boolean promote, OptionalInt learnersMax) {
+        public Change(Member member, boolean promote) {
+            this(member, promote, OptionalInt.empty());
+        }
+    }
 
     /** Encodes a value of the {@code members} bucket. */
     public static ByteString encode(Member member) {
-        return ByteString.copyFromUtf8(write(member, false));
+        return ByteString.copyFromUtf8(write(new Change(member, false)));
     }
 
     /** Encodes the context of a configuration change. */
     public static ByteString encodeChange(Change change) {
-        return ByteString.copyFromUtf8(write(change.member(), change.promote()));
+        return ByteString.copyFromUtf8(write(change));
+    }
+
+    /** Adds a limit on learners to a context that this class has encoded. */
+    static ByteString withLearnersMax(ByteString context, int learnersMax) {
+        try {
+            Change change = decodeChange(context);
+            return encodeChange(new Change(change.member(), change.promote(), OptionalInt.of(learnersMax)));
+        } catch (IOException e) {
+            throw new IllegalArgumentException("invalid context of configuration change", e);
+        }
     }
 
     public static Member decode(ByteString json) throws IOException {
@@ -48,6 +66,7 @@ public final class MemberFormat {
         List<String> peerUrls = List.of();
         boolean learner = false;
         boolean promote = false;
+        OptionalInt learnersMax = OptionalInt.empty();
         String name = "";
         List<String> clientUrls = List.of();
         try (JsonReader in = new JsonReader(new StringReader(json.toStringUtf8()))) {
@@ -60,6 +79,7 @@ public final class MemberFormat {
                     case "isPromote" -> promote = in.nextBoolean();
                     case "name" -> name = in.nextString();
                     case "clientURLs" -> clientUrls = strings(in);
+                    case "maxLearners" -> learnersMax = OptionalInt.of(in.nextInt());
                     default -> in.skipValue();
                 }
             }
@@ -67,15 +87,18 @@ public final class MemberFormat {
         } catch (IllegalStateException | NumberFormatException e) {
             throw new IOException("invalid member: " + json.toStringUtf8(), e);
         }
-        return new Change(new Member(id, peerUrls, learner, name, clientUrls), promote);
+        return new Change(new Member(id, peerUrls, learner, name, clientUrls), promote, learnersMax);
     }
 
-    private static String write(Member member, boolean promote) {
+    private static String write(Change change) {
+        Member member = change.member();
+        boolean promote = change.promote();
         JsonWriter json = new JsonWriter(JsonEscapes.MEMBERS).beginObject();
         json.name("id").unsigned(member.id());
         json.name("peerURLs").strings(promote && member.peerUrls().isEmpty() ? null : member.peerUrls());
         json.optional("isLearner", member.learner()).optional("name", member.name());
         json.optional("clientURLs", member.clientUrls()).optional("isPromote", promote);
+        change.learnersMax().ifPresent(limit -> json.field("maxLearners", limit));
         return json.endObject().toString();
     }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.ReadGate;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.raft.PeerProgress;
 import dev.cairn.raft.RaftStatus;
@@ -19,7 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Adds, removes, updates and promotes members. It makes the checks that etcd makes before it proposes a change, in the
  * same order. Checks that depend only on the log (duplicate IDs and URLs, the number of learners) are made when the
- * change is applied. Thread-safe; never blocks.
+ * change is applied. The number of learners is also checked before, because etcd would judge the entry by its own
+ * limit. Thread-safe; never blocks.
  */
 public final class Reconfiguration {
     private static final Logger LOG = LoggerFactory.getLogger(Reconfiguration.class);
@@ -38,6 +40,8 @@ public final class Reconfiguration {
 
     private final Cluster cluster;
     private final RaftGroup raft;
+    private final ReadGate reads;
+    private final int learnersMax;
     private final boolean strict;
     private final QuorumGuard guard;
     private final Clock clock;
@@ -50,12 +54,16 @@ public final class Reconfiguration {
     public Reconfiguration(
             Cluster cluster,
             RaftGroup raft,
+            ReadGate reads,
+            int learnersMax,
             boolean strict,
             PeerActivity peers,
             Clock clock,
             PromotionListener promotions) {
         this.cluster = cluster;
         this.raft = raft;
+        this.reads = reads;
+        this.learnersMax = learnersMax;
         this.strict = strict;
         this.guard = new QuorumGuard(cluster.localId(), peers);
         this.clock = clock;
@@ -79,9 +87,29 @@ public final class Reconfiguration {
         }
         long id = MemberIdentity.memberId(urls, Long.toString(clock.instant().getEpochSecond()));
         Member member = new Member(id, urls, learner, "", List.of());
+        if (!exceedsLearners(member)) {
+            propose(member, completion);
+            return;
+        }
+        // This member may not have applied a promotion or a removal yet that another one has acknowledged.
+        reads.await(completion.after(index -> {
+            if (exceedsLearners(member)) {
+                refuse("add", String.join(",", urls), EtcdError.TOO_MANY_LEARNERS, completion);
+            } else {
+                propose(member, completion);
+            }
+        }));
+    }
+
+    private boolean exceedsLearners(Member member) {
+        var change = new MemberFormat.Change(member, false);
+        return cluster.view().check(change, learnersMax) == Cluster.Refusal.TOO_MANY_LEARNERS;
+    }
+
+    private void propose(Member member, Completion<Added> completion) {
         raft.change(
-                learner ? ConfChangeType.ADD_LEARNER_NODE : ConfChangeType.ADD_NODE,
-                id,
+                member.learner() ? ConfChangeType.ADD_LEARNER_NODE : ConfChangeType.ADD_NODE,
+                member.id(),
                 MemberFormat.encode(member),
                 completion.after(members -> completion.complete(new Added(member, members))));
     }

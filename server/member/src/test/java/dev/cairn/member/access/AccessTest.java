@@ -80,7 +80,7 @@ class AccessTest {
     private final ArrayDeque<Runnable> eventLoop = new ArrayDeque<>();
     private final List<Object> outcomes = new ArrayList<>();
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-    private final AuthStore users = new AuthStore(tables, ByteString::copyFromUtf8, tokens.users());
+    private final AuthStore users = new AuthStore(tables, tokens.users());
     private final List<Completion<Boolean>> keyWaits = new ArrayList<>();
     private @Nullable List<ByteString> attachedKeys = List.of();
     private final Access access = access(true);

@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class InitialRootTest {
     private final PasswordHasher hasher = new PasswordHasher(new SecureRandom(), PasswordHasher.COST_MIN);
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-    private final AuthStore users = new AuthStore(
-            tables, hasher::hash, new SimpleTokenProvider(new SecureRandom(), 300, () -> 0, () -> false).users());
+    private final AuthStore users =
+            new AuthStore(tables, new SimpleTokenProvider(new SecureRandom(), 300, () -> 0, () -> false).users());
     private final ArrayDeque<Runnable> log = new ArrayDeque<>();
     private long index;
 

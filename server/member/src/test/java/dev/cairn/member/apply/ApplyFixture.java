@@ -20,6 +20,7 @@ import dev.cairn.member.loop.RaftControl;
 import dev.cairn.member.loop.RequestIds;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
@@ -58,7 +59,7 @@ final class ApplyFixture implements AutoCloseable {
     final Lessor lessor = new Lessor(store, new LessorOptions(2, 0), ExpirySink.NONE, 0);
     final Alarms alarms = new Alarms(store);
     final TokenProvider tokens = simpleTokens();
-    final AuthStore users = new AuthStore(store, ByteString::copyFromUtf8, tokens.users());
+    final AuthStore users = new AuthStore(store, tokens.users());
     final BackendQuota quota;
     final Applier applier;
 
@@ -90,6 +91,7 @@ final class ApplyFixture implements AutoCloseable {
         };
         RaftControl control = new RaftControl(
                 LoopLimits.forHeap(1L << 30),
+                new EntrySettings(1, 2),
                 new RequestIds(1, 0),
                 new StatusBoard(1, () -> index, () -> 0),
                 1000,

@@ -11,6 +11,7 @@ import dev.cairn.member.loop.RaftControl;
 import dev.cairn.member.loop.RequestIds;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.StoreOptions;
@@ -73,6 +74,7 @@ class AttachingTest {
         store.setLeases(lessor);
         RaftControl control = new RaftControl(
                 LoopLimits.forHeap(1L << 30),
+                new EntrySettings(1, 2),
                 new RequestIds(1, 0),
                 new StatusBoard(1, () -> 0, NanoClock.SYSTEM),
                 1000,

@@ -187,7 +187,7 @@ class AuthApplierTest {
         asRoot(
                 request()
                         .setAuthUserAdd(
-                                AuthUserAddRequest.newBuilder().setName(name).setPassword("x")),
+                                AuthUserAddRequest.newBuilder().setName(name).setHashedPassword("eA==")),
                 AuthUserAddResponse.class);
         asRoot(
                 request()

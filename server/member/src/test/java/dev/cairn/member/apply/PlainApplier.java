@@ -1,6 +1,5 @@
 package dev.cairn.member.apply;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.RequestAuthorizer;
@@ -26,7 +25,7 @@ public final class PlainApplier {
             ClusterChanges cluster,
             LongFunction<@Nullable Completion<MessageLite>> proposers) {
         AuthApplier auth = new AuthApplier(
-                new AuthStore(store, ByteString::copyFromUtf8, UserTokens.STATELESS),
+                new AuthStore(store, UserTokens.STATELESS),
                 new RequestAuthorizer(new NoLeaseKeys()),
                 TokenProviders.none(),
                 store::currentRevision);

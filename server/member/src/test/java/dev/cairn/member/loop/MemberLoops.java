@@ -9,6 +9,7 @@ import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.apply.ClusterChanges;
 import dev.cairn.member.apply.PlainApplier;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
@@ -117,6 +118,7 @@ public final class MemberLoops {
         store.setLeases(lessor);
         status = new StatusBoard(ID, appliedIndex::get, setup.clock);
         RequestIds ids = new RequestIds(ID, 0);
+        EntrySettings settings = new EntrySettings(1, 2);
         proposals = new Proposals(
                 ids,
                 status,
@@ -125,6 +127,7 @@ public final class MemberLoops {
                 false,
                 new TimeoutCause(status, 0, since -> true),
                 LIMITS,
+                settings,
                 setup.runRaft,
                 setup.clock);
         reads = new ReadIndexQueue(
@@ -136,7 +139,8 @@ public final class MemberLoops {
                 ReadIndexListener.NONE,
                 setup.runRaft,
                 setup.clock);
-        control = new RaftControl(LIMITS, ids, status, setup.timeoutMillis, () -> {}, setup.wakeRaft, setup.clock);
+        control = new RaftControl(
+                LIMITS, settings, ids, status, setup.timeoutMillis, () -> {}, setup.wakeRaft, setup.clock);
         inbox = new RaftInbox(LIMITS, setup.wakeRaft, setup.runRaft);
         log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, LIMITS, setup.wakeLog);
         Applier applier =

@@ -33,6 +33,7 @@ class ReconfigurationTest {
     private static final long LEARNER = 2;
 
     private final List<String> proposed = new ArrayList<>();
+    private final List<Completion<Long>> reads = new ArrayList<>();
     private final List<EtcdError> errors = new ArrayList<>();
     private final List<@Nullable EtcdError> promotions = new ArrayList<>();
     private SortedMap<Long, PeerProgress> progress = new TreeMap<>();
@@ -58,6 +59,20 @@ class ReconfigurationTest {
         assertThat(proposed)
                 .containsExactly("ADD_NODE " + MemberIdentity.hex(id) + " {\"id\":" + Long.toUnsignedString(id)
                         + ",\"peerURLs\":[\"http://h:2\",\"http://h:3\"]}");
+    }
+
+    @Test
+    void shouldRefuseALearnerTooManyBeforeTheLogButNotByAnOldMembership() {
+        cluster.add(new Member(LEARNER, List.of("http://h:2"), true, "", List.of()));
+        reconfiguration(false).add(List.of("http://h:3"), true, new Outcome<>());
+        reads.get(0).complete(1L);
+        assertThat(errors).containsExactly(EtcdError.TOO_MANY_LEARNERS);
+        assertThat(proposed).isEmpty();
+
+        reconfiguration(false).add(List.of("http://h:3"), true, new Outcome<>());
+        cluster.promote(LEARNER);
+        reads.get(1).complete(2L);
+        assertThat(proposed).hasSize(1);
     }
 
     @Test
@@ -133,7 +148,8 @@ class ReconfigurationTest {
 
     private Reconfiguration reconfiguration(boolean strict) {
         Clock clock = Clock.fixed(Instant.ofEpochSecond(1_700_000_000), ZoneOffset.UTC);
-        return new Reconfiguration(cluster, new Recording(), strict, PeerActivity.NONE, clock, promotions::add);
+        return new Reconfiguration(
+                cluster, new Recording(), reads::add, 1, strict, PeerActivity.NONE, clock, promotions::add);
     }
 
     private static SortedMap<Long, PeerProgress> matches(long own, long learner) {

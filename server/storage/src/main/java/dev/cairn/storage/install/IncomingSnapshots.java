@@ -1,7 +1,6 @@
 package dev.cairn.storage.install;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.failpoint.FailPoint;
@@ -236,7 +235,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         }
         new Alarms(tables);
         new Lessor(tables, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime()).restore();
-        new AuthStore(tables, ByteString::copyFromUtf8, UserTokens.STATELESS).restore();
+        new AuthStore(tables, UserTokens.STATELESS).restore();
     }
 
     private void keep(Prepared fresh) {

@@ -28,9 +28,6 @@ public record StartRules(ServerConfig config) {
                     + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
         }
 
-        if (members.members().stream().filter(Member::learner).count() > config.maxLearners()) {
-            throw new StartException("membership: too many learner members in cluster; raise --max-learners");
-        }
         String version = members.version();
         if (version != null && ServerVersion.current().isOlderThan(ServerVersion.require(version))) {
             throw new StartException("invalid downgrade; server version is lower than determined cluster version: "
@@ -47,6 +44,10 @@ public record StartRules(ServerConfig config) {
     public List<String> checkTakeOver(EtcdDirectory etcd) throws StartException {
         Cluster.View cluster = etcd.membership().cluster();
         check(etcd.identity(), cluster);
+        // The entries of etcd do not name its limit on learners, so this member must not have a lower one.
+        if (cluster.members().stream().filter(Member::learner).count() > config.maxLearners()) {
+            throw new StartException("membership: too many learner members in cluster; raise --max-learners");
+        }
         if (config.forceNewCluster()) {
             ForceNewCluster.check(cluster, etcd.unapplied(), etcd.identity().memberId());
         } else {
