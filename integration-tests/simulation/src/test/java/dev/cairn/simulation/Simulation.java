@@ -481,6 +481,7 @@ final class Simulation {
         long since = now();
         long backlogEnd = Agreement.highestMatch(this);
         for (int steps = 0, rested = 0; rested < 2; steps++) {
+            long committedBefore = clusters.serving().committedIndex();
             scheduler.runUntil(now() + SECOND / 2);
             settleMembership();
             String unrest = unrest();
@@ -497,6 +498,8 @@ final class Simulation {
             backlogEnd = Math.min(backlogEnd, Agreement.highestMatch(this));
             if (clusters.serving().committedIndex() < backlogEnd) {
                 since = now();
+                // With tiny messages that takes long, so only the time in which nothing is committed counts.
+                steps -= clusters.serving().committedIndex() > committedBefore ? 1 : 0;
             }
             leases.checkEnded(since);
         }
