@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
  *     wal/                     the log, in etcd's format
  *         backup-link          which backups this cluster continues
  *         forced               exists if the last restart had --force-new-cluster
+ *         paired-&lt;id&gt;          the store has a file of the same name
  *     snap/                    Raft snapshots, in etcd's format; databases received with them
  *         db.taken-over        the imported database of an etcd that ran here before
  *     lmdb/                    the store

@@ -62,8 +62,10 @@ public record EtcdDirectory(
             DatabaseSummary newer = Files.exists(received) ? DatabaseSummary.read(received) : null;
             if (newer == null || newer.appliedIndex() != start.index()) {
                 throw new StartException("database " + database + " has applied index " + stored.appliedIndex()
-                        + ", but the WAL in " + wal + " starts after index " + start.index() + " and " + received
-                        + " is missing or ends elsewhere: database and WAL do not match");
+                        + ", but the WAL in " + wal + " starts after index " + start.index() + " and "
+                        + received
+                        + " is missing or ends elsewhere: database and WAL do not match; after a restore,"
+                        + " check that it had the member's --wal-dir");
             }
             database = received;
             stored = newer;
@@ -79,6 +81,9 @@ public record EtcdDirectory(
         MemberIdentity identity =
                 new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
         Optional<String> foreign = scan.tail.mismatch(wal, identity.memberId(), stored.cluster(), applied);
+        if (foreign.isEmpty()) {
+            foreign = ForeignLog.besideDatabase(wal, snap, start, log.lastIndex(), applied);
+        }
         if (foreign.isPresent()) {
             throw new StartException(foreign.get());
         }

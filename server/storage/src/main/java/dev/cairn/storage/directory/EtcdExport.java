@@ -110,6 +110,7 @@ public final class EtcdExport {
                 Path temporary = snap.resolve("tmp-hand-back");
                 applied = DatabaseExport.write(store, temporary, progress);
                 revision = store.currentRevision();
+                new Pairing(directory.wal(), lmdb).dissolve();
                 Files.move(temporary, database, StandardCopyOption.ATOMIC_MOVE);
                 Directories.sync(snap);
             }

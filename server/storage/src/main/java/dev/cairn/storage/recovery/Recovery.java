@@ -21,6 +21,7 @@ import dev.cairn.storage.directory.EtcdDirectory;
 import dev.cairn.storage.directory.ForceNewCluster;
 import dev.cairn.storage.directory.FoundingLog;
 import dev.cairn.storage.directory.LogTail;
+import dev.cairn.storage.directory.Pairing;
 import dev.cairn.storage.install.StoreRecovery;
 import dev.cairn.wal.SnapListener;
 import dev.cairn.wal.SnapStore;
@@ -69,6 +70,7 @@ public final class Recovery {
     private final Function<Path, StoreOptions> replacements;
     private final WalOptions walOptions;
     private final SnapStore snapshots;
+    private final Pairing pairing;
 
     /** @param replacements returns the options of a store that is built in a directory to replace the member's */
     public Recovery(
@@ -87,6 +89,7 @@ public final class Recovery {
         this.replacements = replacements;
         this.walOptions = walOptions;
         this.snapshots = new SnapStore(paths.snap(), snapListener);
+        this.pairing = new Pairing(wal, paths.lmdb());
     }
 
     /**
@@ -102,7 +105,9 @@ public final class Recovery {
             List<Entry> entries = FoundingLog.entries(founders);
             HardState hardState =
                     founders.isEmpty() ? HardState.EMPTY : new HardState(FoundingLog.TERM, 0, entries.size());
+            pairing.dissolve();
             WalWriter writer = createLog(identity, entries, hardState);
+            recordStart(writer);
             MemoryRaftStorage storage = new MemoryRaftStorage();
             storage.append(entries);
             storage.setHardState(hardState);
@@ -110,6 +115,16 @@ public final class Recovery {
                     identity, wal, writer, hardState, storage, store, snapshots, 0, founders.size() == 1);
         } catch (IOException | RuntimeException e) {
             store.close();
+            throw e;
+        }
+    }
+
+    /** The last step of a start, when the log is complete. Closes the log after a failure. */
+    private void recordStart(WalWriter writer) throws IOException {
+        try {
+            pairing.establish();
+        } catch (IOException e) {
+            closeQuietly(writer);
             throw e;
         }
     }
@@ -240,6 +255,7 @@ public final class Recovery {
             writer.sync();
             writer.handOver();
         }
+        recordStart(writer);
         return new RecoveredState(
                 identity,
                 wal,
@@ -275,12 +291,17 @@ public final class Recovery {
         }
     }
 
-    private Cluster.View checkedMembers(MemberIdentity identity, MvccStore store, LogTail tail) throws StartException {
+    private Cluster.View checkedMembers(MemberIdentity identity, MvccStore store, LogTail tail)
+            throws IOException, StartException {
         Cluster.View members = new Cluster(identity, store).view();
         Optional<String> mismatch = tail.mismatch(
                 wal, identity.memberId(), members, store.appliedState().index());
         if (mismatch.isPresent()) {
             throw new StartException(mismatch.get());
+        }
+        Optional<String> unpaired = pairing.mismatch();
+        if (unpaired.isPresent()) {
+            throw new StartException(unpaired.get());
         }
         new StartRules(config).check(identity, members);
         return members;
