@@ -619,7 +619,7 @@ final class Options {
             "force-new-cluster",
             "false",
             Section.UNSAFE,
-            "Remove all other members and continue as a one-member cluster.");
+            "Remove all other members and continue as a one-member cluster. Ignored if the last start had it too.");
     static final Option<Boolean> UNSAFE_NO_FSYNC = bool(
             "unsafe-no-fsync",
             "false",

@@ -428,9 +428,8 @@ public final class ServerConfig {
         return toInt(values.get(Options.MAX_LEARNERS));
     }
 
-    /** False with {@code --force-new-cluster}, with which the operator has chosen this member's files. */
     public boolean autoJoin() {
-        return values.get(Options.AUTO_JOIN) && !forceNewCluster();
+        return values.get(Options.AUTO_JOIN);
     }
 
     public Optional<Path> initialRootPasswordFile() {

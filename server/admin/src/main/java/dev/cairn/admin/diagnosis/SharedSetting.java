@@ -25,7 +25,9 @@ enum SharedSetting {
     CLIENT_CERT_AUTH(ServerConfig::clientCertAuth, "a client is admitted by one member and refused by another"),
     AUTH_TOKEN_TTL(ServerConfig::authTokenTtlSeconds, "a token expires earlier at one member"),
     UNSAFE_NO_FSYNC(ServerConfig::unsafeNoFsync, "a member with it loses acknowledged writes in a power failure"),
-    FORCE_NEW_CLUSTER(ServerConfig::forceNewCluster, "a member with it leaves the cluster at its next start"),
+    FORCE_NEW_CLUSTER(
+            ServerConfig::forceNewCluster,
+            "a member with it forms a cluster alone if it is next started on restored data"),
     BACKUP_URL(SharedSetting::bucket, "the backups go to another place after an election"),
     /** The value is the fingerprint of the key. Only the token provider knows it, so {@link #of} fills it in. */
     AUTH_TOKEN(config -> "", "a token of one member is refused by another"),

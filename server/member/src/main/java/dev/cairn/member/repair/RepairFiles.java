@@ -1,5 +1,6 @@
 package dev.cairn.member.repair;
 
+import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
 import dev.cairn.files.RegularFiles;
@@ -7,6 +8,7 @@ import dev.cairn.files.RetiredFile;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.identity.ForceMarker;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.wal.WalDirectory;
 import java.io.IOException;
@@ -89,6 +91,13 @@ public class RepairFiles {
     @Nullable
     DirectoryIds storedIds() throws IOException {
         return DirectoryIdFile.storedIds(wal);
+    }
+
+    /** Whether {@code --force-new-cluster} is set and has not acted yet. An empty directory has nothing to force. */
+    boolean isForceDue(ServerConfig config, RepairRecord record) throws IOException {
+        boolean isReplaced =
+                record.step() == RepairRecord.Step.SETTING_ASIDE || record.step() == RepairRecord.Step.JOINING;
+        return new ForceMarker(config, wal).isDue() && (isReplaced || WalDirectory.exists(wal));
     }
 
     /**

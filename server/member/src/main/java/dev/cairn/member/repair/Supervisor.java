@@ -119,7 +119,6 @@ public final class Supervisor implements Duty {
     private final ServerConfig config;
     private final RepairFiles files;
     private final Host host;
-    private final SupervisorMachine machine;
     private final RepairJournal journal;
     private final Rounds rounds = new Rounds();
     private final RefusalLog refusals = new RefusalLog();
@@ -131,6 +130,9 @@ public final class Supervisor implements Duty {
     // The resources that the actions have opened. At most one of run and pause is set.
     private @Nullable Run run;
     private @Nullable Pause pause;
+
+    /** Whether {@code --force-new-cluster} acts in this process; null until the files have been looked at. */
+    private @Nullable Boolean forced;
 
     /** The volume on whose files the machine has last decided. */
     private RepairFiles.@Nullable Volume examined;
@@ -146,7 +148,6 @@ public final class Supervisor implements Duty {
         this.files = files;
         this.host = host;
         journal = new RepairJournal(files, config.autoRepair(), host::metrics);
-        machine = new SupervisorMachine(SupervisorMachine.Settings.of(config));
         if (config.repairEmptyDataDir() && !config.autoRepair()) {
             LOG.warn("--repair-empty-data-dir has no effect without --auto-repair");
         }
@@ -155,7 +156,7 @@ public final class Supervisor implements Duty {
     /** Whether this failure of a running member may lead to a repair. If not, the member is certain to exit. */
     public static boolean mayRepair(ServerConfig config, Throwable failure) {
         Fault fault = faultOf(failure);
-        return SupervisorMachine.Settings.of(config).repairs() && fault != Fault.OTHER;
+        return config.autoRepair() && fault != Fault.OTHER;
     }
 
     private static Fault faultOf(Throwable failure) {
@@ -257,16 +258,23 @@ public final class Supervisor implements Duty {
     private Loaded load() throws IOException {
         journal.load();
         RepairRecord record = journal.record();
-        if (!config.autoJoin()) {
+        if (forced == null) {
+            forced = files.isForceDue(config, record);
+        }
+        if (!settings().joins()) {
             return new Loaded(record.step(), null);
         }
         examined = files.volume();
         return new Loaded(record.step(), CopyCheck.of(config, record, files.storedIds()));
     }
 
+    private SupervisorMachine.Settings settings() {
+        return SupervisorMachine.Settings.of(config, Objects.requireNonNull(forced));
+    }
+
     private @Nullable SupervisorEvent observe(Run member, long nowNanos) throws IOException {
         Throwable failure = member.failure().getNow(null);
-        if (failure == null && member.removed().isDone() && config.autoJoin()) {
+        if (failure == null && member.removed().isDone() && settings().joins()) {
             removalNanos = Objects.requireNonNullElse(removalNanos, nowNanos);
             if (nowNanos - removalNanos < REMOVAL_GRACE_NANOS) {
                 return null;
@@ -359,7 +367,7 @@ public final class Supervisor implements Duty {
     }
 
     private void handle(SupervisorEvent event, long nowNanos) throws IOException, StartException, InterruptedException {
-        SupervisorMachine.Transition transition = machine.step(state, event, nowNanos);
+        SupervisorMachine.Transition transition = new SupervisorMachine(settings()).step(state, event, nowNanos);
         state = transition.next();
         // Before the actions, so that a member that has decided to found never reports that it is empty.
         if (!isEmptyAndSeeking() && !waitsAsFormerMember()) {

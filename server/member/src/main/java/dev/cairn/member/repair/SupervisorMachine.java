@@ -135,7 +135,7 @@ import org.jspecify.annotations.Nullable;
  * anything else, such as a full disk or a restored snapshot         none
  * </pre>
  *
- * A member <em>may stop</em> if it has {@code --auto-repair} and no {@code --force-new-cluster}, knows another member,
+ * A member <em>may stop</em> if it has {@code --auto-repair}, is not being forced, knows another member,
  * and can rename its files. A member that still serves also needs room for a second store. For EMPTY and the two NEW
  * causes, a member also needs {@code --repair-empty-data-dir}, unless it has already asked. The reason is that a volume
  * that is not mounted looks like an empty directory. A member that was repaired onto the disk beneath the mount point
@@ -172,19 +172,20 @@ final class SupervisorMachine {
     /**
      * The flags on which the decisions depend.
      *
-     * @param repairs whether {@code --auto-repair} is set and {@code --force-new-cluster} is not. With the latter, the
-     *     operator has chosen these files as the only copy.
+     * @param repairs whether {@code --auto-repair} is set and the member is not forced
+     * @param forced whether {@code --force-new-cluster} acts in this process. The operator has then chosen these files
+     *     as the only copy.
      * @param namesPeers whether {@code --initial-cluster} names other members
      * @param joins whether {@code --auto-join} is in effect, which implies the first two
      */
     record Settings(boolean repairs, boolean repairsEmpty, boolean forced, boolean namesPeers, boolean joins) {
-        static Settings of(ServerConfig config) {
+        static Settings of(ServerConfig config, boolean forced) {
             return new Settings(
-                    config.autoRepair() && !config.forceNewCluster(),
+                    config.autoRepair() && !forced,
                     config.repairEmptyDataDir(),
-                    config.forceNewCluster(),
+                    forced,
                     !config.initialPeerUrlsOfOthers().isEmpty(),
-                    config.autoJoin());
+                    config.autoJoin() && !forced);
         }
     }
 

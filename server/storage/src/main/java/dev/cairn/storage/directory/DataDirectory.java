@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  *     lock                     locked while a server runs on the directory
  *     wal/                     the log, in etcd's format
  *         backup-link          which backups this cluster continues
- *         forced               exists if the last restart had --force-new-cluster
+ *         forced               exists if the last start had --force-new-cluster
  *         paired-&lt;id&gt;          the store has a file of the same name
  *     snap/                    Raft snapshots, in etcd's format; databases received with them
  *         db.taken-over        the imported database of an etcd that ran here before

@@ -1,12 +1,9 @@
 package dev.cairn.storage.recovery;
 
-import dev.cairn.config.ServerConfig;
-import dev.cairn.files.Directories;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.storage.directory.Link;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -20,28 +17,17 @@ import org.slf4j.LoggerFactory;
 final class ForcedFounding {
     private static final Logger LOG = LoggerFactory.getLogger(ForcedFounding.class);
 
-    /** Exists beside the log if the last start had the flag. One that is left on must not multiply the backups. */
-    private static final String MARKER = "forced";
-
-    private final ServerConfig config;
     private final Path log;
 
-    ForcedFounding(ServerConfig config, Path log) {
-        this.config = config;
+    ForcedFounding(Path log) {
         this.log = log;
     }
 
-    /**
-     * Begins a new founding if this restart forces a new cluster. After a crash, the next start does so again.
-     *
-     * @param removesMembers whether this start removes other members
-     */
-    void restart(MemberIdentity identity, boolean removesMembers, long revision) throws IOException {
-        boolean forces = config.forceNewCluster() && (removesMembers || !Files.exists(log.resolve(MARKER)));
+    /** Begins a new founding. After a crash, the next start does so again. */
+    void begin(MemberIdentity identity, long revision) throws IOException {
+        DirectoryIdFile.Content former = DirectoryIdFile.read(log, identity);
         // A directory without IDs gets new ones anyway.
-        DirectoryIdFile.Content former = forces ? DirectoryIdFile.read(log, identity) : null;
         if (former != null) {
-
             String ancestor = ancestor(identity.clusterId(), former.ids().founding());
             new Link(Link.Kind.RESTORED, ancestor, Instant.now(), revision).store(log);
             long id = new SecureRandom().nextLong();
@@ -51,7 +37,6 @@ final class ForcedFounding {
                     .addKeyValue("founding-id", MemberIdentity.hex(id))
                     .log();
         }
-        recordFlag();
     }
 
     /** The earliest directory of backups that is known, because the last founding may have written none. */
@@ -61,19 +46,5 @@ final class ForcedFounding {
             return link.directory();
         }
         return founding == 0 ? Link.directoryOf(cluster) : Link.directoryOf(cluster, founding);
-    }
-
-    /** Records durably whether this start has the flag. */
-    private void recordFlag() throws IOException {
-        Path marker = log.resolve(MARKER);
-        if (Files.exists(marker) == config.forceNewCluster()) {
-            return;
-        }
-        if (config.forceNewCluster()) {
-            Files.createFile(marker);
-        } else {
-            Files.delete(marker);
-        }
-        Directories.sync(log);
     }
 }

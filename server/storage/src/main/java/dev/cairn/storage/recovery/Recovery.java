@@ -5,6 +5,7 @@ import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.identity.ForceMarker;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
@@ -51,7 +52,8 @@ import org.slf4j.LoggerFactory;
  * <p><b>Restarting.</b> The store knows the last entry that it contains durably. Entries up to that one are not
  * replayed ({@link LogTail} keeps some of them for followers that lag), and no later one is skipped. So the log must
  * reach back to that entry and must not end before it, because an entry is written to the log before the store. A data
- * directory that violates this was damaged or combined from two directories, and is refused.
+ * directory that violates this was damaged or combined from two directories, and is refused. So is a log that was
+ * written with another store ({@link Pairing}).
  */
 public final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
@@ -71,6 +73,7 @@ public final class Recovery {
     private final WalOptions walOptions;
     private final SnapStore snapshots;
     private final Pairing pairing;
+    private final ForceMarker force;
 
     /** @param replacements returns the options of a store that is built in a directory to replace the member's */
     public Recovery(
@@ -90,6 +93,7 @@ public final class Recovery {
         this.walOptions = walOptions;
         this.snapshots = new SnapStore(paths.snap(), snapListener);
         this.pairing = new Pairing(wal, paths.lmdb());
+        this.force = new ForceMarker(config, wal);
     }
 
     /**
@@ -122,6 +126,7 @@ public final class Recovery {
     /** The last step of a start, when the log is complete. Closes the log after a failure. */
     private void recordStart(WalWriter writer) throws IOException {
         try {
+            force.record();
             pairing.establish();
         } catch (IOException e) {
             closeQuietly(writer);
@@ -227,11 +232,19 @@ public final class Recovery {
                     + ": acknowledged entries are missing from the log");
         }
         HardState logged = log.hardState();
-        List<Entry> forced = config.forceNewCluster()
-                ? ForceNewCluster.entries(
-                        members, tail.unappliedEntries(), identity.memberId(), logged.term(), log.lastIndex())
-                : List.of();
-        new ForcedFounding(config, wal).restart(identity, !forced.isEmpty(), store.currentRevision());
+        List<Entry> forced = List.of();
+        if (force.isDue()) {
+            List<Entry> unapplied = tail.unappliedEntries();
+            forced = ForceNewCluster.entries(members, unapplied, identity.memberId(), logged.term(), log.lastIndex());
+            new ForcedFounding(wal).begin(identity, store.currentRevision());
+        } else if (config.forceNewCluster()) {
+            LOG.atWarn()
+                    .setMessage(
+                            "ignoring --force-new-cluster, because the last start had it too; to force again, delete"
+                                    + " the marker, or start once without the flag")
+                    .addKeyValue("marker", force.file())
+                    .log();
+        }
         forced.forEach(tail::entry);
         logRestored(store, members, identity);
         // Applied entries are committed, even if the last hard state on disk has a lower commit index.

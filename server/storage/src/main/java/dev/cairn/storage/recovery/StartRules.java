@@ -4,6 +4,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.files.RegularFiles;
 import dev.cairn.member.api.RemovedMemberException;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.identity.ForceMarker;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
@@ -48,7 +49,7 @@ public record StartRules(ServerConfig config) {
         if (cluster.members().stream().filter(Member::learner).count() > config.maxLearners()) {
             throw new StartException("membership: too many learner members in cluster; raise --max-learners");
         }
-        if (config.forceNewCluster()) {
+        if (new ForceMarker(config, config.walDir()).isDue()) {
             ForceNewCluster.check(cluster, etcd.unapplied(), etcd.identity().memberId());
         } else {
             checkNoneListed(etcd.membership().former());

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Goal: a start replays only the log of its own store. */
+/** Goal: a start replays only the log of its own store, and {@code --force-new-cluster} acts once. */
 @Timeout(120)
 class RestartTest {
     private static final String NOT_PAIRED = "was not written with the data";
@@ -237,5 +237,24 @@ class RestartTest {
         Directories.deleteTree(temp.resolve("log"));
         start("data", "log", false);
         assertThat(start("data", "log", false)).isEqualTo(3);
+    }
+
+    /** Nothing is applied here, so each start that forces appends the two removals again. */
+    @Test
+    void shouldForceOnlyWhenTheFlagAppears() throws Exception {
+        assertThat(start("data", "log", false)).isEqualTo(3);
+        assertThat(start("data", "log", true)).isEqualTo(5);
+        assertThat(start("data", "log", true)).isEqualTo(5);
+
+        assertThat(start("data", "log", false)).isEqualTo(5);
+        assertThat(start("data", "log", true)).isEqualTo(7);
+        Files.delete(temp.resolve("log/forced"));
+        assertThat(start("data", "log", true)).isEqualTo(9);
+    }
+
+    @Test
+    void shouldNotForceAMemberThatHasHadTheFlagSinceItsFirstStart() throws Exception {
+        start("data", "log", true);
+        assertThat(start("data", "log", true)).isEqualTo(3);
     }
 }
