@@ -3,6 +3,7 @@ package dev.cairn.peers;
 import dev.cairn.peers.RaftHost.QuotaSupport;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaderNames;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The HTTP headers with which members identify themselves. Stateless. */
@@ -21,6 +22,12 @@ final class PeerHeaders {
      * The sender's {@link RaftHost#directoryIds}, in requests and in responses to those for streams. etcd ignores it.
      */
     static final String DIRECTORIES = "X-Cairn-Directories";
+
+    /** The sender's {@link RaftHost#superseded}, in responses to the requests of Cairn for streams. */
+    static final String SUPERSEDES = "X-Cairn-Supersedes";
+
+    /** Present in the request for a stream if the sender {@link RaftHost#hasQuorum}. */
+    static final String QUORUM = "X-Cairn-Quorum";
 
     static final String DIRECTORY_MISMATCH = "data directory ID mismatch";
     static final String INCOMPATIBLE_VERSION = "incompatible version";
@@ -49,6 +56,26 @@ final class PeerHeaders {
         if (ids != null) {
             headers.set(DIRECTORIES, ids);
         }
+    }
+
+    static void presentSuperseded(HttpHeaders headers, PeerConfig config, RaftHost host) {
+        String superseded = host.superseded();
+        if (!superseded.isEmpty()) {
+            headers.set(SUPERSEDES, superseded);
+            headers.set(PEER_URLS, String.join(",", config.localUrls()));
+        }
+    }
+
+    static void reportQuorum(HttpHeaders headers, RaftHost host) {
+        if (headers.contains(QUORUM)) {
+            host.calledByQuorum(memberId(headers.get(CLUSTER_ID)), headers.get(DIRECTORIES, ""));
+        }
+    }
+
+    /** What the sender of a response supersedes. A name may lead to another machine, so it must advertise the URL. */
+    static String supersededAt(PeerUrl url, HttpHeaders headers) {
+        boolean hasUrl = List.of(headers.get(PEER_URLS, "").split(",", -1)).contains(url.text());
+        return hasUrl ? headers.get(SUPERSEDES, "") : "";
     }
 
     /** Whether the host exchanges messages with the member of its cluster that has sent these headers. */

@@ -58,6 +58,31 @@ public interface RaftHost {
         return false;
     }
 
+    /** The clusters that a recovery has replaced by the local one, for the members that call it; may be empty. */
+    default String superseded() {
+        return "";
+    }
+
+    /** Whether the local member and the peers to which it is connected are a quorum. */
+    default boolean hasQuorum() {
+        return false;
+    }
+
+    /** A member that {@link #hasQuorum} has asked for a stream. It may be of any cluster. */
+    default void calledByQuorum(long clusterId, String directoryIds) {}
+
+    /** A member that has accepted a stream has presented this {@link #superseded} text. */
+    default void inherit(String superseded) {}
+
+    /**
+     * Reports each answer to the request for a stream, and returns whether the local member stands down.
+     *
+     * @param superseded what a process that has refused the request and advertises this URL supersedes; otherwise empty
+     */
+    default boolean standsDownFor(long id, String url, String superseded) {
+        return false;
+    }
+
     /** Whether a member was permanently removed from the cluster. */
     boolean isRemoved(long id);
 

@@ -87,6 +87,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
     private boolean withClusterId;
     private boolean withVersion;
     private boolean withDirectories;
+    private boolean withSuperseded;
     private String allowed = "";
     private StreamWriter.@Nullable Connection stream;
 
@@ -166,7 +167,9 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         withClusterId = false;
         withVersion = false;
         withDirectories = false;
+        withSuperseded = false;
         HttpHeaders headers = request.headers();
+        PeerHeaders.reportQuorum(headers, host);
         String incompatible = PeerHeaders.refusal(headers, config);
         long from = PeerHeaders.memberId(headers.get(PeerHeaders.FROM));
         // A member that was removed must be told so, whichever directory it has.
@@ -187,6 +190,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         withClusterId = true;
         withVersion = !post;
         withDirectories = !post && ofCluster && headers.contains(PeerHeaders.DIRECTORIES);
+        withSuperseded = !post && headers.contains(PeerHeaders.DIRECTORIES);
         if (incompatible != null) {
             if (incompatible.equals(PeerHeaders.CLUSTER_ID_MISMATCH)) {
                 ThreadOwner.report(
@@ -380,6 +384,9 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         }
         if (withDirectories) {
             PeerHeaders.presentDirectories(response.headers(), host);
+        }
+        if (withSuperseded) {
+            PeerHeaders.presentSuperseded(response.headers(), config, host);
         }
         response.headers().set("Date", DATE.format(ZonedDateTime.now(ZoneOffset.UTC)));
     }

@@ -128,6 +128,9 @@ final class StreamReader {
         request.headers().set("Host", url.authority());
         PeerHeaders.introduce(request.headers(), link.config(), link.host());
         request.headers().set(PeerHeaders.TO, Long.toHexString(link.peer()));
+        if (link.host().hasQuorum()) {
+            request.headers().set(PeerHeaders.QUORUM, "true");
+        }
         // The write ends after the TLS handshake, which has a time limit of its own.
         connected.writeAndFlush(request).addListener(written -> {
             if (connected.isActive() && connected.pipeline().get(ReadTimeoutHandler.class) == null) {
@@ -241,6 +244,12 @@ final class StreamReader {
             if (stopped) {
                 return;
             }
+            // This comes first, because a forced cluster also says that the local member was removed.
+            String superseded = code == 200 ? "" : PeerHeaders.supersededAt(url, response.headers());
+            if (link.host().standsDownFor(link.peer(), url.text(), superseded)) {
+                fail(ctx, "the local member stands down");
+                return;
+            }
             // Also for a refusal, which may tell that the peer knows the local member by another directory.
             if (!PeerHeaders.isAdmitted(response.headers(), link.host())) {
                 failure = PeerHeaders.DIRECTORY_MISMATCH;
@@ -252,6 +261,7 @@ final class StreamReader {
             if (code != 200) {
                 return;
             }
+            link.host().inherit(response.headers().get(PeerHeaders.SUPERSEDES, ""));
             accumulator = new ReceiveBuffer(ctx.alloc());
             lost = false;
             everEstablished = true;

@@ -74,6 +74,8 @@ class RecoverTest {
             assertThat(Etcdutl.ours("check", setAside(group.member(1))).success())
                     .contains("sound");
 
+            // Without its record, the recovery is that of an earlier build, and no old member stands down.
+            Files.delete(group.member(1).dataDirectory().resolve("member/wal/supersedes.pending"));
             group.start(1);
             assertThat(group.ctl(1, "get", "leased").err()).contains("user name is empty");
             group.ctl(1, ROOT, "auth", "disable").success();

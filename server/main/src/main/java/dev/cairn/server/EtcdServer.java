@@ -82,8 +82,9 @@ public final class EtcdServer implements AutoCloseable {
         logins = new Logins(resources, core.accessControl());
         AdminExtension admin = new AdminExtension(resources, core, this::stall);
         initialRoot = rootPassword == null ? null : logins.initialRoot(rootPassword, rootProposer());
-        published =
-                (initialRoot == null ? core.published() : initialRoot.done()).thenCompose(done -> admin.awaitQuotas());
+        published = (initialRoot == null ? core.published() : initialRoot.done())
+                .thenCompose(done -> resources.peers.directories().succession().mayServe())
+                .thenCompose(done -> admin.awaitQuotas());
         services = new ClientServices(resources, core, logins, admin.clients(), this::stall);
         extensions = newExtensions(admin);
         scrub = newScrub();

@@ -261,6 +261,31 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         }
 
         @Override
+        public String superseded() {
+            return directories.succession().superseded();
+        }
+
+        @Override
+        public boolean hasQuorum() {
+            return directories.succession().hasQuorum(PeerConnections.this::isActive);
+        }
+
+        @Override
+        public void calledByQuorum(long clusterId, String directoryIds) {
+            directories.succession().calledByQuorum(clusterId, directoryIds);
+        }
+
+        @Override
+        public void inherit(String superseded) {
+            directories.succession().inherit(superseded);
+        }
+
+        @Override
+        public boolean standsDownFor(long id, String url, String superseded) {
+            return directories.succession().standsDownFor(id, url, superseded);
+        }
+
+        @Override
         public boolean isRemoved(long id) {
             return cluster.view().removed().contains(id);
         }

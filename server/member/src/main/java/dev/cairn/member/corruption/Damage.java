@@ -3,6 +3,7 @@ package dev.cairn.member.corruption;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.identity.RefusedDirectoryException;
+import dev.cairn.member.identity.SupersededException;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
 import dev.cairn.raft.LostLogException;
@@ -54,6 +55,9 @@ public final class Damage {
     public static Runbook runbookFor(Throwable failure) {
         if (cause(failure, LostLogException.class) != null || cause(failure, RefusedDirectoryException.class) != null) {
             return Runbook.REPLACE_A_MEMBER;
+        }
+        if (cause(failure, SupersededException.class) != null) {
+            return Runbook.LOST_QUORUM;
         }
         if (in(failure).isPresent()) {
             return Runbook.DAMAGED_MEMBER;

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a {@link GuardMachine}, and stores the IDs that it learns in the {@link DirectoryIdFile}. The guard holds back
  * Raft's incoming messages while a learned ID is not yet durable, and for good once the member is refused. Thread-safe
- * and non-blocking, except for the duty, which writes the file.
+ * and non-blocking, except for the duty, which writes the file. The duty also runs the {@link Succession}.
  */
 public final class DirectoryGuard implements Duty {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryGuard.class);
@@ -43,6 +43,7 @@ public final class DirectoryGuard implements Duty {
     private final Runnable wake;
     private final Executor afterSync;
     private final GuardMachine machine;
+    private final Succession succession;
 
     /** Also guards the changes of the state, and holding and releasing the inbox. */
     private final Object lock = new Object();
@@ -73,9 +74,22 @@ public final class DirectoryGuard implements Duty {
         this.inbox = inbox;
         this.wake = wake;
         this.afterSync = afterSync;
-        machine = new GuardMachine(config.forceNewCluster());
         written = file.found();
+        MemberIdentity identity =
+                new MemberIdentity(file.clusterId(), written.ids().owner());
+        machine = new GuardMachine(config.forceNewCluster() && file.superseded().wereForcedBy(identity));
         state = GuardMachine.initial(written);
+        succession = new Succession(file, () -> state, members, this::holdInbox, wake);
+    }
+
+    public Succession succession() {
+        return succession;
+    }
+
+    private void holdInbox() {
+        synchronized (lock) {
+            inbox.hold();
+        }
     }
 
     private DirectoryIds ids() {
@@ -99,18 +113,20 @@ public final class DirectoryGuard implements Duty {
 
     /**
      * Whether the peer that sent this introduction belongs to another founding and was never a member of this cluster.
-     * Its member ID then says nothing about the member that has the same ID here.
+     * Its member ID then says nothing about the member that has the same ID here. While a forced cluster is pending,
+     * its former members count as foreign too, so that they are not told to end as removed members.
      */
     public boolean isForeign(String introduction) {
         DirectoryIds theirs = DirectoryIds.parse(introduction);
         DirectoryIds ours = ids();
-        return theirs != null && ours.isForeignTo(theirs) && !ours.recognizes(theirs);
+        return succession.isPending() || (theirs != null && ours.isForeignTo(theirs) && !ours.recognizes(theirs));
     }
 
     /** Whether messages may be exchanged with the peer that sent this introduction. Call it before delivering any. */
     public boolean admits(String introduction) {
         DirectoryIds theirs = DirectoryIds.parse(introduction);
-        if (theirs == null) {
+        // A pending cluster has one member. If it was forced on the files of etcd, no ID keeps its former peers out.
+        if (theirs == null || succession.isPending() || succession.hasStoodDown()) {
             return false;
         }
         synchronized (lock) {
@@ -173,9 +189,13 @@ public final class DirectoryGuard implements Duty {
         wake.run();
     }
 
-    /** @throws RefusedDirectoryException when the member must stop */
+    /**
+     * @throws RefusedDirectoryException when the member must stop, because its peers do not accept its directory
+     * @throws SupersededException when it must stand down for a recovered cluster, or for the original of one
+     */
     @Override
-    public int doWork(long nowNanos) throws IOException, RefusedDirectoryException {
+    public int doWork(long nowNanos) throws IOException, RefusedDirectoryException, SupersededException {
+        succession.doWork(nowNanos);
         handle(new Tick(nowNanos, members.get()));
         State now = state;
         Knowledge known = now.known();
@@ -203,6 +223,11 @@ public final class DirectoryGuard implements Duty {
 
     @Override
     public long nextDeadlineNanos() {
+        Long wait = succession.deadlineNanos();
+        if (wait != null) {
+            // This is before the end of a trial.
+            return wait;
+        }
         return state instanceof OnTrial trial
                 ? Objects.requireNonNullElse(trial.endNanos(), Long.MAX_VALUE)
                 : Long.MAX_VALUE;
@@ -210,7 +235,7 @@ public final class DirectoryGuard implements Duty {
 
     private void durable(DirectoryIds ids) {
         synchronized (lock) {
-            if (ids.equals(ids()) && !(state instanceof Refused)) {
+            if (ids.equals(ids()) && !(state instanceof Refused) && !succession.hasStoodDown()) {
                 inbox.release();
             }
         }

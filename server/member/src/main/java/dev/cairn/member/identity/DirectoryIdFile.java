@@ -45,6 +45,8 @@ public final class DirectoryIdFile {
     private final Path directory;
     private final long clusterId;
     private final Content found;
+    private final SupersededHistories superseded;
+    private final boolean isPending;
 
     /**
      * Reads the file. If it is missing, damaged or of another member, the directory gets a new ID, durably.
@@ -71,6 +73,8 @@ public final class DirectoryIdFile {
             Directories.sync(directory);
         }
         found = content;
+        superseded = SupersededHistories.load(directory);
+        isPending = SupersededHistories.isPending(directory);
     }
 
     /** The text of the IDs in this WAL directory if its member has served from it; otherwise empty. Changes nothing. */
@@ -105,6 +109,25 @@ public final class DirectoryIdFile {
     /** The content of the file when the member started. */
     Content found() {
         return found;
+    }
+
+    /** The record beside the file when the member started. */
+    SupersededHistories superseded() {
+        return superseded;
+    }
+
+    /** Whether the cluster that this record begins had not served yet. */
+    boolean isPending() {
+        return isPending;
+    }
+
+    long clusterId() {
+        return clusterId;
+    }
+
+    /** The directory of the log. */
+    Path log() {
+        return directory;
     }
 
     /** Changes nothing. Returns null if the file is missing, damaged or of another member. */

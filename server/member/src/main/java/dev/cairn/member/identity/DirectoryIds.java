@@ -90,6 +90,11 @@ public final class DirectoryIds {
         return ids.values().iterator().next();
     }
 
+    /** The ID of a member's directory; 0 if it is not known. */
+    long directoryOf(long member) {
+        return ids.getOrDefault(member, 0L);
+    }
+
     /** Whether these IDs include a directory ID for the member. */
     public boolean knows(long member) {
         return ids.containsKey(member);

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * A member learns IDs only from the peers that it admits, so a restored cluster takes over nothing from the old one.
  * After {@code --force-new-cluster}, the former peers belong to another founding. They are not admitted, but they do
- * not count as foreign, because their directories are still known. A member that runs with that flag is never refused.
+ * not count as foreign, because their directories are still known. The forced member is never refused while it has
+ * that flag.
  *
  * <p>For example, member C loses its disk and restarts with the same flags, so it is New and has a new directory ID.
  * Its peer A still knows the old ID. A's verdict is PEER_ID_DIFFERS, and A ignores C. C's verdict is OWN_ID_DIFFERS,
@@ -143,7 +144,8 @@ final class GuardMachine {
     private final boolean forced;
 
     /**
-     * @param forced whether {@code --force-new-cluster} is set, so that the member is about to remove its peers
+     * @param forced whether the member has forced its cluster and still has the flag, so that the removal of its former
+     *     peers may not be applied yet
      */
     GuardMachine(boolean forced) {
         this.forced = forced;
@@ -271,7 +273,7 @@ final class GuardMachine {
                 : state;
     }
 
-    private static boolean isPublished(State state) {
+    static boolean isPublished(State state) {
         return state instanceof OnTrial || state instanceof Accepted;
     }
 

@@ -8,6 +8,9 @@
  * {@link dev.cairn.member.identity.DirectoryGuard} runs that machine. {@link dev.cairn.member.identity.DirectoryIds} is
  * what members tell each other, and {@link dev.cairn.member.identity.DirectoryIdFile} keeps it on disk.
  *
+ * <p>A recovery records which clusters it replaces ({@link dev.cairn.member.identity.SupersededHistories}).
+ * {@link dev.cairn.member.identity.Succession} makes their members stand down when they return.
+ *
  * <p>The package has no threads and no sockets, so that the simulation can run it.
  */
 @NullMarked

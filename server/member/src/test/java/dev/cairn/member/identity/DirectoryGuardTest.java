@@ -2,6 +2,7 @@ package dev.cairn.member.identity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
@@ -20,8 +21,10 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -148,7 +151,7 @@ class DirectoryGuardTest {
 
     @Test
     void shouldNotEndForRemovedMembersOrWhenForcedToANewCluster() throws Exception {
-        Node forced = new Node(1, "a", "--force-new-cluster");
+        Node forced = forced("a");
         assertThat(forced.guard.admits("2=b,1=f")).isFalse();
         forced.work();
 
@@ -295,7 +298,7 @@ class DirectoryGuardTest {
             meet(first, node);
         }
         DirectoryIdFile.refound(root.resolve("a"), new MemberIdentity(CLUSTER, 1), 0xf0);
-        Node forced = new Node(1, "a", "--force-new-cluster");
+        Node forced = forced("a");
         Node added = new Node(4, "d");
         assertThat(meet(added, forced)).isTrue();
 
@@ -314,7 +317,7 @@ class DirectoryGuardTest {
     void shouldRefuseOrReadAnyText() throws Exception {
         long seed = Seed.choose();
         Random random = new Random(seed);
-        Node node = new Node(1, "a", "--force-new-cluster");
+        Node node = forced("a");
         for (int i = 0; i < 5000; i++) {
             StringBuilder text = new StringBuilder();
             random.ints(random.nextInt(12), 0, 9).forEach(at -> text.append("12f==,,- ".charAt(at)));
@@ -342,6 +345,203 @@ class DirectoryGuardTest {
         assertThat(new Node(3, "a").guard.introduction()).doesNotContain("1=");
     }
 
+    @Test
+    void shouldRefuseAnEmptiedMemberWhoseSettingsStillForce() throws Exception {
+        Node emptied = new Node(1, "new", "--force-new-cluster");
+        emptied.guard.admits("2=b,1=f");
+        assertThatThrownBy(emptied::work).isInstanceOf(RefusedDirectoryException.class);
+    }
+
+    /** Member 2 has directory d0, and founding d0 if it has served. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # cluster | the survivor's IDs | served | stands down
+            c1 | 1=a,2=d0      | false | true
+            c1 | 1=a,0=d0      | true  | true
+            0  | 1=a,2=d0      | false | true
+            c1 | none          | true  | true
+            c1 | none          | false | false
+            c1 | 1=a,2=b,0=d0  | true  | false
+            c1 | 1=a,0=a       | true  | false
+            c2 | none          | true  | false
+            """)
+    void shouldStandDownOnlyForARecoveryOfItsOwnHistory(String cluster, String ids, boolean served, boolean stands)
+            throws Exception {
+        Node node = new Node(2, "b");
+        if (served) {
+            node.serve();
+        }
+        // A second recovery has followed.
+        String record = SupersededHistories.NONE
+                .and(Long.parseLong(cluster, 16), DirectoryIds.parse(ids), view.members())
+                .and(0xc3, DirectoryIds.parse("9=9,0=9"), view.members())
+                .toString();
+
+        assertThat(node.succession.standsDownFor(1, url(1), record)).isEqualTo(stands);
+        assertThat(node.inbox.isHeld()).isEqualTo(stands);
+        assertThat(node.guard.admits("3=c")).isEqualTo(!stands);
+        Class<?> expected = stands ? SupersededException.class : null;
+        assertThat(typeOf(catchThrowable(node::work))).isEqualTo(expected);
+        assertThat(typeOf(catchThrowable(() -> SupersededException.checkNotRecorded(root.resolve("b")))))
+                .isEqualTo(expected);
+    }
+
+    private static @Nullable Class<?> typeOf(@Nullable Throwable failure) {
+        return failure == null ? null : failure.getClass();
+    }
+
+    @Test
+    void shouldNotStandDownForACloneOrAFormerMember() throws Exception {
+        Node node = new Node(2, "b");
+        String record = SupersededHistories.NONE
+                .and(CLUSTER, DirectoryIds.parse("1=a,2=d0"), view.members())
+                .toString();
+        List<Member> members = voters(4).members();
+
+        view = voters(4);
+        assertThat(node.succession.standsDownFor(4, url(4), record))
+                .as("a clone's URL is added")
+                .isFalse();
+        view = new Cluster.View(members.subList(1, 3), Set.of(1L), null, null);
+        assertThat(node.succession.standsDownFor(1, url(1), record))
+                .as("a removed member")
+                .isFalse();
+        view = voters(1);
+        assertThat(node.succession.standsDownFor(1, url(1), record))
+                .as("a replay of the log")
+                .isFalse();
+        view = voters(3);
+        for (int length = 0; length < record.lastIndexOf('/') + 2; length++) {
+            assertThat(node.succession.standsDownFor(1, url(1), record.substring(0, length)))
+                    .isFalse();
+        }
+        node.work();
+        assertThat(node.succession.standsDownFor(1, url(1), record)).isTrue();
+    }
+
+    @Test
+    void shouldKeepAnInheritedRecordThatFitsIntoAHeader() throws Exception {
+        SupersededHistories record = SupersededHistories.NONE;
+        for (int cluster = 1; cluster <= 0x100; cluster++) {
+            record = record.and(cluster, null, view.members());
+        }
+        Node node = new Node(2, "b");
+        node.succession.inherit("");
+        node.succession.inherit(record.toString());
+        node.succession.inherit("");
+        node.work();
+        assertThat(new Node(2, "b").succession.superseded())
+                .isEqualTo(record.toString())
+                .startsWith("100/")
+                .hasSizeBetween(2900, 3000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void shouldLetOnlyASoleVoterWaitForItsLearnerAndNotForLong(boolean answers) throws Exception {
+        assertThat(new Node(1, "of three").succession.mayServe()).isDone();
+        view = voters(1);
+        assertThat(new Node(1, "alone").succession.mayServe()).isDone();
+
+        Member learner = new Member(2, List.of(url(2)), true, "", List.of());
+        view = new Cluster.View(List.of(view.members().get(0), learner), Set.of(), null, null);
+        Node node = new Node(1, "a");
+        node.guard.published();
+        node.work();
+        assertThat(node.succession.mayServe()).isNotDone();
+        assertThat(node.guard.nextDeadlineNanos()).isEqualTo(Succession.ANSWER_WAIT_NANOS);
+        CompletableFuture<Void> heard = node.succession.mayServe();
+        if (answers) {
+            node.succession.standsDownFor(2, url(2), "");
+        }
+        node.guard.doWork(answers ? 0 : Succession.ANSWER_WAIT_NANOS);
+        assertThat(heard).isDone();
+    }
+
+    /** Member 1 at its first start after a recovery of directories a, b and c. */
+    private Node recovered() throws Exception {
+        SupersededHistories.NONE
+                .and(0xc0, DirectoryIds.parse("1=a,2=b,3=c,0=a"), view.members())
+                .storePending(Files.createDirectories(root.resolve("a")));
+        view = voters(1);
+        Node node = new Node(1, "a");
+        node.guard.published();
+        node.work();
+        return node;
+    }
+
+    @Test
+    void shouldNotBeginARecoveryWhileTheOldClusterHasAQuorum() throws Exception {
+        Node node = recovered();
+        node.succession.calledByQuorum(0xc0, "2=b,1=a,0=a");
+        assertThatThrownBy(() -> node.guard.doWork(Succession.PENDING_NANOS))
+                .hasMessageContaining("the old one still has a quorum");
+        assertThat(node.succession.mayServe()).isNotDone();
+        assertThat(node.succession.superseded()).isEmpty();
+        assertThatThrownBy(() -> SupersededException.checkNotRecorded(root.resolve("a")))
+                .hasMessageContaining("the old one still has a quorum");
+    }
+
+    @Test
+    void shouldBeginARecoveryOnceAndForGood() throws Exception {
+        Node node = recovered();
+        node.succession.calledByQuorum(0xc9, "2=b,1=a,0=a");
+        node.succession.calledByQuorum(0xc0, "2=e,1=f,0=f");
+        node.succession.calledByQuorum(0xc0, "");
+        node.guard.doWork(Succession.PENDING_NANOS - 1);
+        assertThat(node.succession.mayServe()).isNotDone();
+        assertThat(node.succession.superseded()).isEmpty();
+        assertThat(node.guard.isForeign("2=b,1=a,0=a")).isTrue();
+
+        node.guard.doWork(node.guard.nextDeadlineNanos());
+        for (Node begun : List.of(node, new Node(1, "a"))) {
+            begun.succession.calledByQuorum(0xc0, "2=b,1=a,0=a");
+            begun.work();
+            assertThat(begun.succession.mayServe()).isDone();
+            assertThat(begun.succession.superseded()).startsWith("c0/a/");
+        }
+    }
+
+    /** Neither etcd nor an earlier build ends the wait on record, and a grown cluster needs its peers to start. */
+    @Test
+    void shouldAdmitTheMembersThatARecoveredClusterHasGainedUnderEtcd() throws Exception {
+        Node node = recovered();
+        view = new Cluster.View(
+                List.of(view.members().get(0), voters(4).members().get(3)), Set.of(), null, null);
+        assertThat(node.guard.admits("4=d")).isTrue();
+        node.work();
+        assertThat(node.succession.mayServe()).isDone();
+        assertThat(root.resolve("a/supersedes")).exists();
+    }
+
+    @Test
+    void shouldCountOnlyVotersForAQuorum() throws Exception {
+        assertThat(new Node(1, "a").succession.hasQuorum(peer -> peer == 4)).isFalse();
+        assertThat(new Node(1, "a").succession.hasQuorum(peer -> peer == 3)).isTrue();
+        assertThat(new Node(4, "d").succession.hasQuorum(peer -> peer == 3)).isFalse();
+    }
+
+    /** The files of etcd have no random IDs, so the record names the forced member like its former peers. */
+    @Test
+    void shouldNotStandDownForItsOwnRecord() throws Exception {
+        Node forced = forced("a");
+        forced.serve();
+        assertThat(forced.succession.standsDownFor(2, url(2), forced.succession.superseded()))
+                .isFalse();
+    }
+
+    /** Member 1 after it has forced a new cluster. */
+    private Node forced(String directory) throws IOException {
+        SupersededHistories.NONE
+                .and(CLUSTER, null, view.members())
+                .store(Files.createDirectories(root.resolve(directory)));
+        return new Node(1, directory, "--force-new-cluster");
+    }
+
+    private static String url(long member) {
+        return "http://127.0.0.1:" + member;
+    }
+
     private static boolean meet(Node asking, Node asked) throws Exception {
         boolean admitted = asked.guard.admits(asking.guard.introduction());
         assertThat(asking.guard.admits(asked.guard.introduction())).isEqualTo(admitted);
@@ -352,7 +552,7 @@ class DirectoryGuardTest {
 
     private static Cluster.View voters(int count) {
         List<Member> members = LongStream.rangeClosed(1, count)
-                .mapToObj(id -> new Member(id, List.of(), false, "", List.of()))
+                .mapToObj(id -> new Member(id, List.of(url(id)), false, "", List.of()))
                 .toList();
         return new Cluster.View(members, Set.of(), null, null);
     }
@@ -362,6 +562,7 @@ class DirectoryGuardTest {
         final RaftInbox inbox = new RaftInbox(MemberLoops.LIMITS, () -> {}, () -> {});
         final Queue<Runnable> syncs = new ArrayDeque<>();
         final DirectoryGuard guard;
+        final Succession succession;
 
         Node(long member, String directory, String... flags) throws IOException {
             DirectoryIdFile file = new DirectoryIdFile(
@@ -370,6 +571,7 @@ class DirectoryGuardTest {
                     nextId::getAndIncrement);
             Outcome.Start start = (Outcome.Start) CommandLine.read(List.of(flags), Map.of());
             guard = new DirectoryGuard(start.config(), file, () -> view, inbox, () -> {}, syncs::add);
+            succession = guard.succession();
         }
 
         void work() throws Exception {

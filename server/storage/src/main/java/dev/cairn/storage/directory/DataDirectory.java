@@ -32,6 +32,8 @@ import org.slf4j.LoggerFactory;
  *         backup-link          which backups this cluster continues
  *         forced               exists if the last start had --force-new-cluster
  *         paired-&lt;id&gt;          the store has a file of the same name
+ *         supersedes[.pending] which clusters a recovery has replaced by this one
+ *         stood-down           exists if the member must not start; says why
  *     snap/                    Raft snapshots, in etcd's format; databases received with them
  *         db.taken-over        the imported database of an etcd that ran here before
  *     lmdb/                    the store

@@ -5,12 +5,14 @@ import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -55,6 +57,31 @@ public final class ForceNewCluster {
         return entries;
     }
 
+    /** The members that the store has, and those that an unapplied entry adds. */
+    public static List<Member> members(Cluster.View applied, List<Entry> unapplied) {
+        List<Member> members = new ArrayList<>(applied.members());
+        for (Entry entry : unapplied) {
+            ConfChange change = entry.type() == EntryType.CONF_CHANGE ? ConfChangeFormat.decode(entry.data()) : null;
+            if (change != null && adds(change)) {
+                members.add(new Member(change.nodeId(), peerUrls(change), false, "", List.of()));
+            }
+        }
+        return members;
+    }
+
+    private static boolean adds(ConfChange change) {
+        return change.type() == ConfChangeType.ADD_NODE || change.type() == ConfChangeType.ADD_LEARNER_NODE;
+    }
+
+    private static List<String> peerUrls(ConfChange change) {
+        try {
+            return MemberFormat.decode(change.context()).peerUrls();
+        } catch (IOException e) {
+            // The entry is dealt with when it is applied.
+            return List.of();
+        }
+    }
+
     /**
      * Checks that this member can form a cluster alone, and returns the members to remove.
      *
@@ -72,7 +99,7 @@ public final class ForceNewCluster {
                 ConfChange change = ConfChangeFormat.decode(entry.data());
                 voter |= change.nodeId() == self && change.type() == ConfChangeType.ADD_NODE;
                 removed |= change.nodeId() == self && change.type() == ConfChangeType.REMOVE_NODE;
-                if (change.type() == ConfChangeType.ADD_NODE || change.type() == ConfChangeType.ADD_LEARNER_NODE) {
+                if (adds(change)) {
                     others.add(change.nodeId());
                 }
             }

@@ -4,6 +4,9 @@ import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
 import dev.cairn.member.LogReplay;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.identity.SupersededHistories;
+import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.StoreOptions;
@@ -22,6 +25,7 @@ import dev.cairn.wal.WalReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -33,7 +37,8 @@ import java.util.UUID;
  * <ol>
  *   <li>A copy of the store is brought to the end of the log. As with {@code --force-new-cluster}, every entry counts
  *       as committed, because the others may have acknowledged it.
- *   <li>The copy is exported and restored like a snapshot, with new IDs and a bumped revision.
+ *   <li>The copy is exported and restored like a snapshot, with new IDs and a bumped revision. Its log gets the
+ *       record of the {@link SupersededHistories}.
  *   <li>{@link FileExchange} puts the result in the place of the old files, which are only read until then.
  * </ol>
  *
@@ -75,12 +80,14 @@ public final class QuorumRecovery {
         try {
             Directories.createPrivate(work);
             Path database = work.resolve("db");
-            revision = export(database);
+            Exported exported = export(database);
+            revision = exported.revision();
             FailPoint.RECOVER_BEFORE_RESTORE.hit();
             Path restored = work.resolve("restored");
             try (DatabaseFile content = DatabaseFile.open(database, false, progress)) {
                 RestoredDirectory.at(restored, Optional.empty()).write(content, cluster, revisionBump, progress);
             }
+            superseded(exported.members()).storePending(restored.resolve("member/wal"));
             exchange.stage(restored.resolve("member"));
         } finally {
             Directories.deleteTree(work);
@@ -89,10 +96,26 @@ public final class QuorumRecovery {
         return new Result(cluster.identity(), revision, exchange.finish(progress));
     }
 
-    /** Writes the state at the end of the log as a snapshot file. Returns its revision. */
-    private long export(Path database) throws IOException {
+    /** The old cluster, and those that it has superseded. The IDs beside a damaged log are still of use. */
+    private SupersededHistories superseded(List<Member> members) throws IOException {
+        Survivor.Log log = survivor.log();
+        return SupersededHistories.load(member.wal())
+                .and(
+                        log == null ? 0 : log.identity().clusterId(),
+                        log == null
+                                ? DirectoryIdFile.storedIds(member.wal())
+                                : survivor.ids().orElse(null),
+                        members);
+    }
+
+    /** @param members the members before and after the entries that the store had not applied */
+    private record Exported(long revision, List<Member> members) {}
+
+    /** Writes the state at the end of the log as a snapshot file. */
+    private Exported export(Path database) throws IOException {
         Path copy = work.resolve("copy");
         long revision;
+        List<Member> members = new ArrayList<>(survivor.members());
         try (MvccStore store = openCopy(copy)) {
             FailPoint.RECOVER_BEFORE_REPLAY.hit();
             if (survivor.log() != null) {
@@ -111,9 +134,10 @@ public final class QuorumRecovery {
                         "the recovered data ends at entry " + written.applied().index() + ", expected " + expected);
             }
             revision = written.revision();
+            members.addAll(new Cluster(new MemberIdentity(0, 0), store).view().members());
         }
         Directories.deleteTree(copy);
-        return revision;
+        return new Exported(revision, members);
     }
 
     private MvccStore openCopy(Path lmdb) throws IOException {

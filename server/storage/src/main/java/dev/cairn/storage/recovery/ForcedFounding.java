@@ -1,12 +1,15 @@
 package dev.cairn.storage.recovery;
 
 import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.identity.SupersededHistories;
+import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.storage.directory.Link;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,9 +26,16 @@ final class ForcedFounding {
         this.log = log;
     }
 
-    /** Begins a new founding. After a crash, the next start does so again. */
-    void begin(MemberIdentity identity, long revision) throws IOException {
+    /**
+     * Begins a new founding, which supersedes the present one. After a crash, the next start does so again.
+     *
+     * @param members the members of the present founding, including this one
+     */
+    void begin(MemberIdentity identity, List<Member> members, long revision) throws IOException {
         DirectoryIdFile.Content former = DirectoryIdFile.read(log, identity);
+        SupersededHistories.load(log)
+                .and(identity.clusterId(), former == null ? null : former.ids(), members)
+                .storePending(log);
         // A directory without IDs gets new ones anyway.
         if (former != null) {
             String ancestor = ancestor(identity.clusterId(), former.ids().founding());

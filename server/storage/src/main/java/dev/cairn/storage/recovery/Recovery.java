@@ -6,6 +6,7 @@ import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.ForceMarker;
+import dev.cairn.member.identity.SupersededException;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
@@ -159,6 +160,7 @@ public final class Recovery {
      * @throws StartException when log and store do not belong together, or the member may not run
      */
     public RecoveredState restart() throws IOException, StartException {
+        SupersededException.checkNotRecorded(wal);
         // The newest snapshot record from which the log can be read; the start of the log if there is none.
         SnapshotMetadata start = WalReader.newestSnapshot(wal).orElse(SnapshotMetadata.EMPTY);
         StoreRecovery stores = new StoreRecovery(wal, paths.snap(), paths.lmdb(), replacements);
@@ -236,7 +238,8 @@ public final class Recovery {
         if (force.isDue()) {
             List<Entry> unapplied = tail.unappliedEntries();
             forced = ForceNewCluster.entries(members, unapplied, identity.memberId(), logged.term(), log.lastIndex());
-            new ForcedFounding(wal).begin(identity, store.currentRevision());
+            new ForcedFounding(wal)
+                    .begin(identity, ForceNewCluster.members(members, unapplied), store.currentRevision());
         } else if (config.forceNewCluster()) {
             LOG.atWarn()
                     .setMessage(

@@ -24,7 +24,7 @@ class ForcedFoundingTest {
 
     /** Returns the founding ID afterwards; 0 for none. */
     private long force() throws IOException {
-        new ForcedFounding(log).begin(IDENTITY, 7);
+        new ForcedFounding(log).begin(IDENTITY, List.of(), 7);
         DirectoryIdFile.Content content = DirectoryIdFile.read(log, IDENTITY);
         return content == null ? 0 : content.ids().founding();
     }

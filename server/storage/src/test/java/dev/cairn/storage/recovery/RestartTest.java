@@ -12,6 +12,7 @@ import dev.cairn.member.LogReplay;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.identity.SupersededHistories;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
@@ -244,7 +245,10 @@ class RestartTest {
     void shouldForceOnlyWhenTheFlagAppears() throws Exception {
         assertThat(start("data", "log", false)).isEqualTo(3);
         assertThat(start("data", "log", true)).isEqualTo(5);
+        String superseded = SupersededHistories.load(temp.resolve("log")).toString();
+        assertThat(superseded).startsWith("7/0/1=0,2=0,3=0/");
         assertThat(start("data", "log", true)).isEqualTo(5);
+        assertThat(SupersededHistories.load(temp.resolve("log"))).hasToString(superseded);
 
         assertThat(start("data", "log", false)).isEqualTo(5);
         assertThat(start("data", "log", true)).isEqualTo(7);
