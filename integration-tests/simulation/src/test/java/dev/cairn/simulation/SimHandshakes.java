@@ -3,6 +3,7 @@ package dev.cairn.simulation;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.identity.Succession;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.thread.Duty;
@@ -16,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * Stands for the part of the peer transport in which members present their directory IDs to each other. The server's
- * own {@link DirectoryGuard} decides.
+ * own {@link DirectoryGuard} and {@link Succession} decide.
  */
 final class SimHandshakes {
     private static final long DIAL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(600);
@@ -61,6 +62,11 @@ final class SimHandshakes {
         return guard.introduction();
     }
 
+    /** Whether a server would answer its clients now. */
+    boolean answersClients() {
+        return process.published().isDone() && guard.succession().mayServe().isDone();
+    }
+
     private void afterSync(Runnable task) {
         if (world.bug().trustsIdsUnsynced()) {
             task.run();
@@ -101,7 +107,7 @@ final class SimHandshakes {
                 SimMember other = world.names().resolve(machine, url);
                 SimProcess peer = other == null ? null : other.process();
                 if (peer != null && connects(peer)) {
-                    meet(peer.handshakes());
+                    meet(peer.handshakes(), url);
                 }
             }
             if (process.isAlive()) {
@@ -110,24 +116,42 @@ final class SimHandshakes {
         });
     }
 
-    /** The transport refuses a member of another cluster before it looks at anything else. */
     private boolean connects(SimProcess peer) {
         return peer != process
                 && peer.isAwake()
                 && process.isAlive()
                 && process.isAwake()
-                && world.network().connects(machine.address(), peer.member().address())
-                && peer.cluster.identity().clusterId()
-                        == process.cluster.identity().clusterId();
+                && world.network().connects(machine.address(), peer.member().address());
     }
 
-    private void meet(SimHandshakes peer) {
+    /** One request for a stream and its response, in the order of the transport. */
+    private void meet(SimHandshakes peer, String url) {
         String introduction = introduction();
+        long clusterId = process.cluster.identity().clusterId();
+        Succession own = guard.succession();
+        Succession theirs = peer.guard.succession();
+        if (own.hasQuorum(member -> world.network().isConnected(machine.id(), member))) {
+            theirs.calledByQuorum(clusterId, introduction);
+        }
+        boolean isOfCluster = peer.process.cluster.identity().clusterId() == clusterId;
+        boolean isAccepted = isOfCluster && peer.admits(machine.id(), introduction);
+        String superseded = !isAccepted && peer.machine.url().equals(url) ? theirs.superseded() : "";
+        if (own.standsDownFor(memberAt(url), url, superseded) || !isOfCluster) {
+            return;
+        }
         if (peer.hasRemoved(machine.id(), introduction)) {
             machine.noticeRemoval(process);
-        } else {
-            peer.admits(machine.id(), introduction);
-            admits(peer.machine.id(), peer.introduction());
+        } else if (admits(peer.machine.id(), peer.introduction()) && isAccepted) {
+            own.inherit(theirs.superseded());
         }
+    }
+
+    /** The ID of the member that has this URL; 0 if there is none. */
+    private long memberAt(String url) {
+        return process.cluster.view().members().stream()
+                .filter(member -> member.peerUrls().contains(url))
+                .mapToLong(Member::id)
+                .findFirst()
+                .orElse(0);
     }
 }
