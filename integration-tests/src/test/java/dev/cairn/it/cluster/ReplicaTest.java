@@ -2,8 +2,10 @@ package dev.cairn.it.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Goal: a learner with {@code --replica} serves clients like a follower, and says when it cannot. */
+/** Goal: a learner with {@code --replica} serves clients like a follower, says when it cannot, and harms no voter. */
 @Tag("cluster")
 @Timeout(600)
 class ReplicaTest {
@@ -94,6 +96,83 @@ class ReplicaTest {
             group.makeLeader(number);
             awaitPage(replica, "/readyz", "200 ");
         }
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldStopAndLeaveEtcdAloneIfItsQuotaIsTooSmall() {
+        try (Group group = Group.found(directory, Group.real())) {
+            int number = addReplica(group, "--replica", "--quota-backend-bytes=1000000");
+
+            for (int i = 0; i < 4; i++) {
+                group.client(0).put("large" + i, ByteString.copyFrom(new byte[500_000]));
+            }
+            assertStopsAlone(group, number, "give it their --quota-backend-bytes");
+        }
+    }
+
+    /** The replica gets its wrong data by taking over the damaged directory of an etcd learner. */
+    @Test
+    @MostlyWaits
+    void shouldStopAndLeaveEtcdAloneIfItsDataDiffers() throws Exception {
+        try (Group group = Group.found(directory, List.of("--corrupt-check-time=1s"), Group.real())) {
+            int number = addDamagedLearner(group);
+            ServerProcess replica = group.member(number);
+            replica.withProgram(Group.ours())
+                    .withFlags(group.flags(number, "existing", "--replica"))
+                    .start();
+            ServerProcess voter = group.member(0);
+            voter.await("a check", Group.LIMIT, () -> voter.logTail().contains("a replica takes no part"));
+            replica.terminate(Group.LIMIT);
+
+            replica.withFlags(group.flags(number, "existing", "--replica", "--corrupt-check-time=1s"))
+                    .tryStart(Group.LIMIT);
+            assertStopsAlone(group, number, "its keys differ from those of the voters");
+        }
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldRaiseNoAlarmForTheDataOfALearnerUntilItVotes() throws Exception {
+        try (Group group = Group.found(directory, List.of("--corrupt-check-time=1s"), Group.ours())) {
+            int number = addDamagedLearner(group);
+            group.start(number);
+            ServerProcess leader = group.member(0);
+            long before = finishedChecks(leader);
+            leader.await("a whole check", Group.LIMIT, () -> finishedChecks(leader) >= before + 2);
+            assertThat(group.client(0).alarms()).isEmpty();
+
+            group.changeUntilDone("member", "promote", group.id(number));
+            leader.await("the alarm", Group.LIMIT, () -> leader.logTail().contains("alarm raised"));
+        }
+    }
+
+    private static long finishedChecks(ServerProcess leader) {
+        return leader.log()
+                .lines()
+                .filter(line -> line.contains("finished peer corruption check"))
+                .count();
+    }
+
+    /** Adds an etcd learner, stops it and changes a value in its database; returns its number. */
+    private static int addDamagedLearner(Group group) throws Exception {
+        group.client(0).putMany("before-", 50);
+        int number = group.prepare(Group.real());
+        ServerProcess learner = group.member(number);
+        group.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + learner.peerUrl());
+        learner.withFlags(group.flags(number, "existing")).start();
+        learner.terminate(Group.LIMIT);
+        Path database = learner.dataDirectory().resolve("member/snap/db");
+        Command.run(List.of(Programs.real("bolt").toString(), "damage", database.toString()), Group.LIMIT)
+                .success();
+        return number;
+    }
+
+    private static void assertStopsAlone(Group group, int number, String reason) {
+        assertThat(group.member(number).awaitEnd(Group.LIMIT)).isOne();
+        assertThat(group.member(number).log()).contains(reason);
+        assertThat(group.client(0).alarms()).isEmpty();
+        group.ctl(0, "put", "after", "v").success();
     }
 
     /** Ends with authentication enabled. */

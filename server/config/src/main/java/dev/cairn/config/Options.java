@@ -470,7 +470,7 @@ final class Options {
             "corrupt-check-time",
             "0s",
             Section.FEATURES,
-            "Interval between corruption checks, which compare the data of all members (0 to disable).");
+            "Interval between corruption checks, which compare the data of all voters (0 to disable).");
     static final Option<Duration> COMPACT_HASH_CHECK_TIME = duration(
             "compact-hash-check-time",
             "1m0s",

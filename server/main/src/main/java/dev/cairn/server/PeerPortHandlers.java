@@ -37,7 +37,8 @@ final class PeerPortHandlers {
                 replication.requestTimeout(),
                 resources.pools.readers,
                 core.stateMachine().store().responseMemory());
-        Router router = new PeerHandlers(cluster, hashes, reads, promotion, resources.pools.fullScans)
+        Router router = new PeerHandlers(
+                        cluster, hashes, reads, promotion, resources.pools.fullScans, replication::isReplica)
                 .router(forwarding, () -> versions(cluster));
         extensions.forEach(extension -> extension.addPeerRoutes(router));
         resources.peers.repairs().addTo(router, core.replacements(), logins::mayAddMembers);

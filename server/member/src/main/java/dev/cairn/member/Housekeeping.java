@@ -7,14 +7,19 @@ import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.NoSpaceAlarmRelease;
+import dev.cairn.member.apply.ReplicaGuard;
 import dev.cairn.member.compact.AutoCompaction;
 import dev.cairn.member.compact.CompactionSchedule;
 import dev.cairn.member.corruption.CorruptionCheck;
 import dev.cairn.member.corruption.CorruptionDuty;
 import dev.cairn.member.corruption.LocalHashes;
+import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.Duty;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.version.VersionMonitor;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
@@ -29,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodic tasks of the leader: the cluster's version, automatic compaction and corruption checks; and of each member:
- * clearing its NOSPACE alarm. Created and closed by the thread that starts the server; the duties run on the
- * housekeeping thread.
+ * Periodic tasks. The leader sets the cluster's version, compacts and checks for corruption; each member clears its
+ * NOSPACE alarm; and a replica runs its {@link ReplicaGuard}. Created and closed by the thread that starts the server;
+ * the duties run on the housekeeping thread.
  */
 public final class Housekeeping implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
@@ -46,6 +51,12 @@ public final class Housekeeping implements AutoCloseable {
     private final long memberId;
     private final BooleanSupplier leading;
     private final ExecutorService checks;
+    private final NanoClock clock;
+    private final Cluster cluster;
+    private final BooleanSupplier isReplica;
+
+    /** Null without {@code --replica}. */
+    private final @Nullable ReplicaGuard guard;
 
     Housekeeping(
             ServerConfig config, Replication replication, StateMachine stateMachine, MemberEnvironment environment) {
@@ -70,9 +81,21 @@ public final class Housekeeping implements AutoCloseable {
                 memberId,
                 timeout,
                 LocalHashes.of(store),
-                environment.hashes(replication.cluster(), timeout, member -> true),
+                // The data of a learner must neither stop the cluster nor keep a voter from starting.
+                environment.hashes(replication.cluster(), timeout, member -> !member.learner()),
                 replication.reads(),
                 this::raiseCorrupt);
+        clock = environment.clock();
+        cluster = replication.cluster();
+        isReplica = replication::isReplica;
+        Replica replica = replication.replica();
+        guard = replica == null
+                ? null
+                : new ReplicaGuard(
+                        replica,
+                        stateMachine.quota(),
+                        stateMachine.alarms(),
+                        environment.receivedStores()::repeatedFailure);
     }
 
     /** This member has become the leader. Raft loop. */
@@ -128,11 +151,27 @@ public final class Housekeeping implements AutoCloseable {
                     .log();
             duties.add(new CorruptionDuty(period, leading, check::periodic, checks, nowNanos));
         }
+        if (guard != null) {
+            addGuard(guard, duties, nowNanos);
+        }
         if (config.isEnabled(FeatureGate.COMPACT_HASH_CHECK)) {
             duties.add(new CorruptionDuty(
                     config.compactHashCheckTime(), leading, check::compareCompactionHashes, checks, nowNanos));
         }
         return duties;
+    }
+
+    /** No leader checks the data of a replica, so the replica does that itself. */
+    private void addGuard(ReplicaGuard guard, List<Duty> duties, long nowNanos) {
+        duties.add(PeriodicDuties.onlyEvery(Replica.PROBE_NANOS, nowNanos, () -> guard.check(clock.nanos())));
+        if (!config.corruptCheckTime().isZero()) {
+            CorruptionDuty.Check comparison = () -> {
+                if (check.differsFromMajority(cluster.view().voters().size())) {
+                    guard.differs();
+                }
+            };
+            duties.add(new CorruptionDuty(config.corruptCheckTime(), isReplica, comparison, checks, nowNanos));
+        }
     }
 
     /** Null without automatic compaction. */

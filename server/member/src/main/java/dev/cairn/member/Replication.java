@@ -156,6 +156,11 @@ public final class Replication {
         return replica;
     }
 
+    /** Whether the member has {@code --replica} and is not a voter. */
+    public boolean isReplica() {
+        return replica != null && replica.isActive();
+    }
+
     public LogLoop log() {
         return log;
     }

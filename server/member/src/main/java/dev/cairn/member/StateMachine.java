@@ -58,6 +58,7 @@ public final class StateMachine {
         store = state.store();
         alarms = new Alarms(store, meter);
         quota = new BackendQuota(config.quotaBackendBytes(), store);
+        quota.setRoleSource(replication::isReplica);
         QuotaNotice.write(quota, config.quotaIsDefault());
         spaceLimits = List.of(
                 new FileLimit(

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -54,16 +55,25 @@ public final class PeerHandlers {
     private final ReadGate reads;
     private final Promotion promotion;
     private final Executor fullScans;
+    private final BooleanSupplier isReplica;
 
     /**
      * @param fullScans runs tasks that read the whole store
+     * @param isReplica whether this member is a replica
      */
-    public PeerHandlers(Cluster cluster, LocalHashes hashes, ReadGate reads, Promotion promotion, Executor fullScans) {
+    public PeerHandlers(
+            Cluster cluster,
+            LocalHashes hashes,
+            ReadGate reads,
+            Promotion promotion,
+            Executor fullScans,
+            BooleanSupplier isReplica) {
         this.cluster = cluster;
         this.hashes = hashes;
         this.reads = reads;
         this.promotion = promotion;
         this.fullScans = fullScans;
+        this.isReplica = isReplica;
     }
 
     /** Creates the router for all paths, including the lease requests. */
@@ -131,6 +141,10 @@ public final class PeerHandlers {
         String asked = request.header(CLUSTER_ID.toLowerCase(java.util.Locale.ROOT));
         if (asked != null && !asked.isEmpty() && !asked.equals(clusterId())) {
             return completedFuture(HttpResponse.plain(412, CLUSTER_ID_MISMATCH + "\n"));
+        }
+        if (isReplica.getAsBoolean()) {
+            // If the hash differed, an etcd leader would raise CORRUPT for the cluster. It skips a member without one.
+            return completedFuture(HttpResponse.plain(503, "a replica takes no part in corruption checks\n"));
         }
         long revision;
         try {

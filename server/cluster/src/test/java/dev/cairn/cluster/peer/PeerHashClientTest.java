@@ -140,7 +140,8 @@ class PeerHashClientTest {
     private HttpHandler pages(long clusterId) {
         Cluster other = new Cluster(new MemberIdentity(clusterId, 2), store);
         ReadGate reads = done -> done.complete(1L);
-        PeerHandlers pages = new PeerHandlers(other, HASHES, reads, (id, token, done) -> {}, Runnable::run);
+        PeerHandlers pages =
+                new PeerHandlers(other, HASHES, reads, (id, token, done) -> {}, Runnable::run, () -> false);
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
         LeaseRenewals renewals = new LeaseRenewals(
                 lessor,

@@ -11,6 +11,7 @@ import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +28,7 @@ public final class Alarms {
     private final Tables tables;
     private final Listener listener;
     private volatile List<AlarmMember> active = List.of();
+    private final AtomicLong changes = new AtomicLong();
 
     /** Loads the alarms from the table. */
     public Alarms(Tables tables) {
@@ -43,6 +45,7 @@ public final class Alarms {
     /** Reloads the alarms after a snapshot has replaced the table. Apply loop only. */
     public void restore() {
         List<AlarmMember> before = active;
+        changes.incrementAndGet();
         active = load(tables);
         for (AlarmMember alarm : before) {
             if (!active.contains(alarm)) {
@@ -66,6 +69,11 @@ public final class Alarms {
             }
         });
         return List.copyOf(loaded);
+    }
+
+    /** Grows when an alarm is raised or may have been, so that a reader does not miss one that is disarmed at once. */
+    long changes() {
+        return changes.get();
     }
 
     /** Whether this member has raised the alarm. */
@@ -104,6 +112,7 @@ public final class Alarms {
             next.add(alarm);
             next.sort(Comparator.comparing(AlarmMember::getMemberID, Long::compareUnsigned)
                     .thenComparing(AlarmMember::getAlarmValue));
+            changes.incrementAndGet();
             active = List.copyOf(next);
             tables.put(Table.ALARM, alarm.toByteString(), ByteString.EMPTY);
             listener.onAlarm(memberId, type, true);

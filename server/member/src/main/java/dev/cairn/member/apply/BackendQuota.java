@@ -17,6 +17,8 @@ import java.util.function.Predicate;
  *
  * <p>History that is compacted but not yet removed must not raise the alarm, and its size is unknown. So during a
  * removal the store may exceed the limit a little, and beyond that a write waits for the removal to make room.
+ *
+ * <p>The quota of a replica refuses no write, and so raises no alarm. The replica stops instead, if the voters go on.
  */
 public final class BackendQuota {
     /** etcd's default limit. */
@@ -30,6 +32,9 @@ public final class BackendQuota {
     /** The limit divided by this is the excess during a removal. It is half of what {@code FileLimit} tolerates. */
     private static final int EXCESS_SHARE = 16;
 
+    /** The limit divided by this covers the difference between the sizes of two stores with the same data. */
+    private static final int DIFFERENCE_SHARE = 8;
+
     private final long limitBytes;
 
     /** Three quarters of the largest file size. Data and overhead together must stay below it. */
@@ -40,6 +45,8 @@ public final class BackendQuota {
     private final BooleanSupplier compacting;
     private final Predicate<LongSupplier> reclaim;
     private final AtomicBoolean exceeded = new AtomicBoolean();
+    private final AtomicBoolean tolerated = new AtomicBoolean();
+    private volatile BooleanSupplier isReplica = () -> false;
     private volatile boolean fileTooLarge;
 
     /** @param flagBytes the value of the flag: 0 for the default, negative for no limit */
@@ -79,6 +86,11 @@ public final class BackendQuota {
         this.reclaim = reclaim;
     }
 
+    /** Sets the source of the member's role. Call before the first write. */
+    public void setRoleSource(BooleanSupplier isReplica) {
+        this.isReplica = isReplica;
+    }
+
     /** The limit as the Status call reports it; negative when there is none. */
     public long limitBytes() {
         return limitBytes;
@@ -97,7 +109,7 @@ public final class BackendQuota {
     /** Whether the store has room for the data that the request may write, or may get it from a running compaction. */
     public boolean hasRoomFor(InternalRaftRequestOrBuilder request) {
         long cost = cost(request);
-        if (cost == 0 || fits(cost)) {
+        if (cost == 0 || fits(cost) || isReplica.getAsBoolean()) {
             return true;
         }
         // The second look at the size is for a compaction that has ended since the first.
@@ -110,7 +122,12 @@ public final class BackendQuota {
         if (cost == 0 || fits(cost)) {
             return true;
         }
-        return noteRoom(!fileTooLarge && (missingBytes(cost) <= 0 || reclaim.test(() -> missingBytes(cost))));
+        boolean room = !fileTooLarge && (missingBytes(cost) <= 0 || reclaim.test(() -> missingBytes(cost)));
+        if (!room && isReplica.getAsBoolean()) {
+            tolerated.set(true);
+            return true;
+        }
+        return noteRoom(room);
     }
 
     private boolean fits(long cost) {
@@ -133,6 +150,26 @@ public final class BackendQuota {
     /** Sets whether the file has outgrown the quota, and cannot be made smaller. The store is full while it has. */
     public void fileTooLarge(boolean tooLarge) {
         fileTooLarge = tooLarge;
+    }
+
+    boolean isFileTooLarge() {
+        return fileTooLarge;
+    }
+
+    /** Whether the store is so full that another member with the same data and quota would be full too. */
+    boolean isFarExceeded() {
+        long full = fullBytes();
+        return fileTooLarge || bytesInUse() - full > full / DIFFERENCE_SHARE;
+    }
+
+    /** Whether compacted history is being removed. */
+    boolean isCompacting() {
+        return compacting.getAsBoolean();
+    }
+
+    /** Whether a replica has applied a write without room since the last call. */
+    boolean takeTolerated() {
+        return tolerated.getAndSet(false);
     }
 
     /** Whether the file is too large, or a request has been refused for lack of space since the last call. */

@@ -181,6 +181,26 @@ public final class CorruptionCheck {
                 .log();
     }
 
+    /**
+     * A replica's periodic check, which raises no alarm. Returns whether a majority of the voters agree on another hash
+     * than this member's.
+     *
+     * @throws CheckException when this member's hash cannot be computed
+     */
+    public boolean differsFromMajority(int voters) throws CheckException {
+        HashKv local = ownNow();
+        Map<Integer, Integer> votersByHash = new LinkedHashMap<>();
+        for (PeerHashes.Response peer : peers.at(local.hashRevision())) {
+            HashKv remote = peer.hash();
+            if (remote != null
+                    && remote.compactRevision() == local.compactRevision()
+                    && remote.hash() != local.hash()) {
+                votersByHash.merge(remote.hash(), 1, Integer::sum);
+            }
+        }
+        return votersByHash.values().stream().anyMatch(count -> count > voters / 2);
+    }
+
     private static boolean isWrong(long peerId, HashKv remote, HashKv before, HashKv after) {
         boolean wrong = false;
         if (remote.currentRevision() > after.currentRevision()) {

@@ -2,6 +2,7 @@ package dev.cairn.member.corruption;
 
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.Runbook;
+import dev.cairn.member.api.StoppedReplicaException;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.identity.SupersededException;
 import dev.cairn.mvcc.DamagedStoreException;
@@ -53,6 +54,9 @@ public final class Damage {
 
     /** The runbook for a failure that ends the member. */
     public static Runbook runbookFor(Throwable failure) {
+        if (failure instanceof StoppedReplicaException replica) {
+            return replica.runbook();
+        }
         if (cause(failure, LostLogException.class) != null || cause(failure, RefusedDirectoryException.class) != null) {
             return Runbook.REPLACE_A_MEMBER;
         }

@@ -47,6 +47,22 @@ public final class Replica {
         confirmedNanos = new AtomicLong(clock.nanos() - lagNanosMax);
     }
 
+    /** Whether a member with the flag is a replica: as a learner, and before it has applied its own addition. */
+    public static boolean isActiveIn(Cluster cluster) {
+        Member self = cluster.view().member(cluster.localId());
+        return self == null || self.learner();
+    }
+
+    /** See {@link #isActiveIn}. */
+    public boolean isActive() {
+        return isActiveIn(cluster);
+    }
+
+    /** Whether the store holds every write that was acknowledged before this time. */
+    public boolean isConfirmedSince(long nanos) {
+        return confirmedNanos.get() - nanos >= 0;
+    }
+
     /** An upper bound of the lag, once a read has succeeded. Zero on a voter. */
     public Duration lag() {
         return status.isLearner() ? Duration.ofNanos(clock.nanos() - confirmedNanos.get()) : Duration.ZERO;
@@ -72,8 +88,7 @@ public final class Replica {
 
     /** A voter goes on, because its cluster may need the vote. A member that joins is neither at first. */
     private void reportVoter() {
-        Member self = cluster.view().member(cluster.localId());
-        if (self != null && !self.learner() && !reportedVoter) {
+        if (!isActive() && !reportedVoter) {
             reportedVoter = true;
             LOG.atWarn()
                     .setMessage("member has --replica but is a voter, and stays one; remove the flag")

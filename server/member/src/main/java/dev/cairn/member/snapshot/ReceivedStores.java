@@ -3,6 +3,7 @@ package dev.cairn.member.snapshot;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.raft.message.SnapshotMetadata;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** The stores that leaders have sent to this member, until they replace its own. Called on the apply loop. */
 public interface ReceivedStores {
@@ -14,6 +15,11 @@ public interface ReceivedStores {
 
     /** The entry with this index has been applied, so stores up to it are not needed. */
     void onApplied(long index);
+
+    /** Why the latest few databases in a row could not be stored; null if they could. Any thread. */
+    default @Nullable Exception repeatedFailure() {
+        return null;
+    }
 
     /** Receives events about received databases; must not block. */
     interface Listener {

@@ -64,6 +64,17 @@ class CorruptionCheckTest {
             },
             alarms::add);
 
+    @Test
+    void shouldFindAReplicaWrongOnlyIfAMajorityOfVotersAgreeOnAnotherHash() throws Exception {
+        answers(10, peer(2, hash(8, 2, 10)), peer(3, hash(7, 2, 10)), peer(4, hash(9, 2, 10)));
+        assertThat(check.differsFromMajority(3)).isFalse();
+        answers(10, peer(2, hash(8, 3, 10)), peer(3, hash(8, 3, 10)));
+        assertThat(check.differsFromMajority(3)).as("after another compaction").isFalse();
+        answers(10, peer(2, hash(8, 2, 10)), peer(3, hash(8, 2, 12)));
+        assertThat(check.differsFromMajority(3)).isTrue();
+        assertThat(alarms).isEmpty();
+    }
+
     // The initial check.
 
     @Test

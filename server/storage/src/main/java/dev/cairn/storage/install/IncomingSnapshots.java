@@ -39,6 +39,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,12 +60,17 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
     private static final int PREPARED_MAX = 2;
 
+    /** One failure may be that of a transfer. This many in a row have a cause that lasts. */
+    private static final int REPEATED_FAILURES = 3;
+
     private final MemberIdentity identity;
     private final SnapStore files;
     private final Path snap;
     private final Listener listener;
     private final StagingStores staging;
     private final AtomicLong lastTemporary = new AtomicLong();
+    private final AtomicLong failuresInARow = new AtomicLong();
+    private volatile @Nullable Exception lastFailure;
 
     /** Held during an import. */
     private final Object importing = new Object();
@@ -125,7 +131,22 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         if (snapshot == null || snapshot.isEmpty()) {
             throw new IOException("message has no snapshot");
         }
-        return new Sink(snapshot);
+        try {
+            return new Sink(snapshot);
+        } catch (IOException e) {
+            failed(e);
+            throw e;
+        }
+    }
+
+    private void failed(Exception failure) {
+        lastFailure = failure;
+        failuresInARow.incrementAndGet();
+    }
+
+    @Override
+    public @Nullable Exception repeatedFailure() {
+        return failuresInARow.get() >= REPEATED_FAILURES ? lastFailure : null;
     }
 
     private final class Sink implements SnapshotSink {
@@ -148,8 +169,13 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
 
         @Override
         public void write(ByteBuffer bytes) throws IOException {
-            reserve.take(bytes.remaining());
-            RegularFiles.writeFully(channel, bytes);
+            try {
+                reserve.take(bytes.remaining());
+                RegularFiles.writeFully(channel, bytes);
+            } catch (IOException e) {
+                failed(e);
+                throw e;
+            }
         }
 
         @Override
@@ -173,8 +199,10 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
                     throw e;
                 }
                 keep(fresh);
+                failuresInARow.set(0);
                 listener.databaseSaved(System.nanoTime() - begunNanos);
             } catch (IOException | RuntimeException e) {
+                failed(e);
                 abort();
                 throw e;
             }

@@ -103,6 +103,23 @@ class IncomingSnapshotsTest {
     }
 
     @Test
+    void shouldReportOnlyFailuresThatRepeat() throws Exception {
+        failToImport();
+        failToImport();
+        receive(255, 3, database(255)).commit();
+        failToImport();
+        failToImport();
+        receive(256, 3, new byte[10]).abort();
+        assertThat(incoming.repeatedFailure()).isNull();
+        failToImport();
+        assertThat(incoming.repeatedFailure()).isNotNull();
+    }
+
+    private void failToImport() {
+        assertThatThrownBy(() -> receive(256, 3, new byte[10]).commit()).isInstanceOf(IOException.class);
+    }
+
+    @Test
     void shouldImportOnlyTheMembersOfTheMessage() throws Exception {
         Path database = Databases.member(255, 1).voter(18).voter(19).write(directory.resolve("made"));
         ConfState members = new ConfState(IdSet.of(17), IdSet.of(19), IdSet.EMPTY, IdSet.EMPTY, false);
