@@ -7,6 +7,8 @@ import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -100,9 +102,13 @@ class ReplicaTest {
 
     @Test
     @MostlyWaits
-    void shouldStopAndLeaveEtcdAloneIfItsQuotaIsTooSmall() {
+    void shouldStopAndLeaveEtcdAloneIfItsQuotaIsTooSmall() throws IOException {
         try (Group group = Group.found(directory, Group.real())) {
-            int number = addReplica(group, "--replica", "--quota-backend-bytes=1000000");
+            Path password = Files.writeString(directory.resolve("password"), "secret");
+            int number = addReplica(
+                    group, "--replica", "--quota-backend-bytes=1000000", "--initial-root-password-file=" + password);
+            assertThat(group.ctl(0, "auth", "status").out()).contains("Status: false");
+            assertThat(group.member(number).log()).contains("a replica does not create root");
 
             for (int i = 0; i < 4; i++) {
                 group.client(0).put("large" + i, ByteString.copyFrom(new byte[500_000]));

@@ -42,6 +42,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One member: creates its parts, connects them, and starts and stops them in order. It does not parse command lines and
@@ -50,6 +52,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Started and closed by one thread; the parts it returns are thread-safe.
  */
 public final class EtcdServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdServer.class);
+
     private final ServerResources resources;
     private final MemberCore core;
     private final Replication replication;
@@ -101,6 +105,11 @@ public final class EtcdServer implements AutoCloseable {
     /** Reads the file before anything is opened, so that a fault in it leaves no cluster without users. */
     private static @Nullable String rootPassword(ServerConfig config) throws StartException {
         Path file = config.initialRootPasswordFile().orElse(null);
+        if (file != null && config.replica()) {
+            // That would lock out the clients of its voters.
+            LOG.atInfo().log("a replica does not create root; --initial-root-password-file only entitles it to join");
+            return null;
+        }
         try {
             return file == null ? null : PasswordFile.read(file);
         } catch (IOException e) {

@@ -16,6 +16,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.membership.Replaced;
+import dev.cairn.member.membership.Replica;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
 import dev.cairn.member.repair.ReplaceResponse.Kind;
 import dev.cairn.member.repair.ReplacementMachine.Adding;
@@ -122,7 +123,10 @@ public final class Replacements {
         long clusterId = request.identity().clusterId();
         Cluster.View view = parts.cluster().view();
         int connected = rules.sources(view, 0).size();
-        if (clusterId != 0 && clusterId != local.clusterId()) {
+        if (parts.config().replica() && Replica.isActiveIn(parts.cluster())) {
+            // A replica changes no membership. This response leaves the decision to the other peers, like that of etcd.
+            reply.accept(ReplaceResponse.UNKNOWN);
+        } else if (clusterId != 0 && clusterId != local.clusterId()) {
             Refusal refusal = Obstacle.OTHER_CLUSTER.with(MemberIdentity.hex(clusterId));
             logObjection(request, refusal);
             reply.accept(ReplaceResponse.of(Kind.WAIT, refusal));

@@ -86,6 +86,20 @@ class ReplacementsTest {
     }
 
     @Test
+    void shouldChangeNoMembershipAsAReplica() {
+        fake.cluster.add(new Member(9, urls(9), true, "m9", List.of()));
+        Cluster ofReplica = new Cluster(new MemberIdentity(FakeCluster.ID, 9), fake.tables);
+        String[] flags = {"--replica", "--initial-cluster-state=existing", "--max-learners=2"};
+        var peer = new Replacements(fake.parts(ofReplica, read -> read.complete(1L), flags));
+        var request = new ReplaceRequest(
+                new MemberIdentity(FakeCluster.ID, 0), "m4", urls(4), false, true, Mode.REPLACE, "token");
+        List<ReplaceResponse> answers = new ArrayList<>();
+        peer.serve(request, any -> true, true, answers::add);
+        assertThat(fake.proposed).isEmpty();
+        assertThat(answers).containsExactly(ReplaceResponse.UNKNOWN);
+    }
+
+    @Test
     void shouldAddOneEntitledMemberAtATime() {
         fake.learnersMax = 2;
         assertWaits(join(4, false, any -> true, false), "authentication is enabled", 3);
