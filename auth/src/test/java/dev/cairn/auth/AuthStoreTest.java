@@ -1,5 +1,6 @@
 package dev.cairn.auth;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,11 +79,11 @@ class AuthStoreTest {
                         .build());
             }
         }
-        ByteString hash = store.snapshot().user("a").getPassword();
+        ByteString hash = requireNonNull(store.snapshot().user("a")).getPassword();
         assertThat(PasswordHasher.matches(hash, "x")).isTrue();
         assertThat(hash)
-                .isEqualTo(other.snapshot().user("a").getPassword())
-                .isNotEqualTo(store.snapshot().user("b").getPassword());
+                .isEqualTo(requireNonNull(other.snapshot().user("a")).getPassword())
+                .isNotEqualTo(requireNonNull(store.snapshot().user("b")).getPassword());
     }
 
     @Test
