@@ -462,7 +462,13 @@ final class RaftMachine {
         boolean fromLeader = message.type() == MessageType.APP
                 || message.type() == MessageType.HEARTBEAT
                 || message.type() == MessageType.SNAP;
+        int elapsedTicks = electionElapsedTicks;
         becomeFollower(message.term(), fromLeader ? message.from() : Message.NONE);
+        if (message.type() == MessageType.VOTE) {
+            // Only a granted vote restarts the timer. Otherwise a candidate that cannot win would delay those that can,
+            // again in each of its terms.
+            electionElapsedTicks = elapsedTicks;
+        }
     }
 
     private void handleLowerTerm(Message message) {

@@ -64,6 +64,19 @@ class RaftNodeTest {
     }
 
     @Test
+    void shouldCampaignInTimeWhileItRejectsACandidateWithAShorterLog() {
+        RaftNode node =
+                new RaftNode(config(1, 2, 3).electionTicks(5).preVote(false).build());
+        for (int term = 2; term < 2 + 5; term++) {
+            node.step(Message.builder(MessageType.VOTE).from(2).to(1).term(term).build());
+            assertThat(node.softState().role()).isEqualTo(RaftRole.FOLLOWER);
+            node.tick();
+            drain(node);
+        }
+        assertThat(node.softState().role()).isEqualTo(RaftRole.CANDIDATE);
+    }
+
+    @Test
     void shouldCommitABatchOfASingleVoterWithTwoReadies() {
         RaftNode node = new RaftNode(config(1).build());
         node.campaign();
