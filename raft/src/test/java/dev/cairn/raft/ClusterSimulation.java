@@ -22,6 +22,7 @@ import dev.cairn.raft.quorum.VoteResult;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -37,20 +38,52 @@ import java.util.TreeMap;
  * the same state.
  */
 final class ClusterSimulation {
+    /** How the members, their disks and the network advance in the first phase. */
+    enum Pace {
+        /** Each event is one small step of a random part. Steps interleave finely, but no part falls far behind. */
+        EVEN,
+        /**
+         * After each event, all parts do their work, except those that are stalled. So the group commits and changes
+         * its voters many times, while one disk or link stays behind. Storage writes are asynchronous, as in the server.
+         */
+        STALLS
+    }
+
+    /** The events of {@link Pace#STALLS}. */
+    private enum Action {
+        READ,
+        CAMPAIGN,
+        REPORT_STOPPED,
+        COMPACT,
+        RECONFIGURE,
+        STALL_DISK,
+        STALL_APPLY,
+        HOLD_LINKS,
+        PARTITION,
+        POWER_CUT
+    }
+
     /** The term of an entry that has been compacted. */
     static final long COMPACTED = -1;
 
     private static final int ELECTION_TICKS = 10;
     private static final int TRACE_EVENTS_MAX = 150;
+    private static final int STEPS_PER_ACTION = 10;
+    private static final int FLOW_ROUNDS_MAX = 20;
 
     /** More messages than any group needs until it is idle. */
     private static final int RECOVERY_MESSAGES_MAX = 200_000;
 
     private final long seed;
+    private final Pace pace;
     private final SplittableRandom random;
     private final ClusterInvariants invariants = new ClusterInvariants();
     private final List<Member> members = new ArrayList<>();
     private final List<Message> network = new ArrayList<>();
+
+    /** The messages that wait on the links, which outlive the processes at both ends. */
+    private final List<Message> held = new ArrayList<>();
+
     private final Deque<Event> trace = new ArrayDeque<>();
     private boolean digesting;
     private long traceDigest;
@@ -72,6 +105,16 @@ final class ClusterSimulation {
     private final long maxCommittedSize;
 
     private boolean faults = true;
+    private boolean asksEarly;
+    private boolean trustsCommitIndex;
+
+    /** The number of actions so far, which is the clock of stalls. */
+    private int now;
+
+    private int stallMax;
+    private int entryCutPerMille;
+    private int campaignCutPerMille;
+    private int partitionedUntil;
     private int proposals;
     private int reads;
     private int recoveryMessages;
@@ -103,6 +146,11 @@ final class ClusterSimulation {
         private ConfState confState = ConfState.EMPTY;
         private long commitSeen;
         private long termSeen;
+        private int diskStalledUntil;
+        private int applyStalledUntil;
+        private int heldUntil;
+        /** The members whose messages to this one are held, one bit per member. */
+        private long heldMask;
 
         Member(long id, Snapshot start) {
             this.id = id;
@@ -143,7 +191,17 @@ final class ClusterSimulation {
             running = false;
             appendWork.clear();
             applyWork.clear();
+            diskStalledUntil = 0;
+            applyStalledUntil = 0;
             disk.crash(random.nextInt(disk.unsyncedWrites() + 1));
+        }
+
+        boolean canAppend() {
+            return now >= diskStalledUntil && !appendWork.isEmpty();
+        }
+
+        boolean canApply() {
+            return now >= applyStalledUntil && !applyWork.isEmpty();
         }
 
         private void loadStateMachine(Snapshot snapshot) {
@@ -201,15 +259,16 @@ final class ClusterSimulation {
         }
     }
 
-    ClusterSimulation(long seed) {
+    ClusterSimulation(long seed, Pace pace) {
         this.seed = seed;
+        this.pace = pace;
         this.random = new SplittableRandom(seed);
         int size = random.nextBoolean() ? 3 : 5;
-        async = random.nextBoolean();
+        async = random.nextBoolean() || pace == Pace.STALLS;
         preVote = random.nextBoolean();
         checkQuorum = random.nextBoolean();
         stepDownOnRemoval = random.nextBoolean();
-        reconfigures = random.nextInt(3) == 0;
+        reconfigures = random.nextInt(3) == 0 || pace == Pace.STALLS && size > 3;
         compacts = random.nextBoolean();
         lossPercent = random.nextBoolean() ? 0 : random.nextInt(30);
         repeatPercent = random.nextBoolean() ? 0 : random.nextInt(20);
@@ -228,6 +287,18 @@ final class ClusterSimulation {
         for (int i = 0; i < size; i++) {
             members.add(new Member(i + 1, i < initial ? start : Snapshot.EMPTY));
         }
+    }
+
+    /** Plants a bug: vote requests do not wait for the disk. */
+    ClusterSimulation askingEarly() {
+        asksEarly = true;
+        return this;
+    }
+
+    /** Plants a bug: a member that is told to campaign looks for membership changes only up to its commit index. */
+    ClusterSimulation trustingCommitIndex() {
+        trustsCommitIndex = true;
+        return this;
     }
 
     /** The last events. */
@@ -257,8 +328,12 @@ final class ClusterSimulation {
     }
 
     void run(int events) {
-        for (int i = 0; i < events; i++) {
-            step();
+        if (pace == Pace.EVEN) {
+            for (int i = 0; i < events; i++) {
+                step();
+            }
+        } else {
+            runWithStalls(events / STEPS_PER_ACTION);
         }
         recover();
     }
@@ -341,6 +416,145 @@ final class ClusterSimulation {
         observe(member);
     }
 
+    private void runWithStalls(int count) {
+        // Actions suppress each other, so each run prefers a few.
+        List<Action> actions = new ArrayList<>();
+        for (Action action : Action.values()) {
+            boolean off = action == Action.COMPACT && !compacts || action == Action.RECONFIGURE && !reconfigures;
+            actions.addAll(Collections.nCopies(off ? 0 : 1 << 2 * random.nextInt(3), action));
+        }
+        stallMax = 4 << random.nextInt(4);
+        entryCutPerMille = 1 << 2 * random.nextInt(4);
+        campaignCutPerMille = 100 * random.nextInt(6);
+        int writePercent = 10 << random.nextInt(4);
+        int ticksMax = 1 << random.nextInt(4);
+        Member member = members.get(0);
+        for (now = 0; now < count; now++) {
+            member = random.nextBoolean() ? member : members.get(random.nextInt(members.size()));
+            act(actions.get(random.nextInt(actions.size())), member);
+            if (random.nextInt(100) < writePercent) {
+                propose(anyLeaderOr(member));
+            }
+            for (int i = random.nextInt(ticksMax + 1); i > 0; i--) {
+                members.forEach(each -> each.raft.tick());
+            }
+            members.forEach(this::observe);
+            sideMask = now < partitionedUntil ? sideMask : 0;
+            network.addAll(0, held.stream().filter(message -> !isHeld(message)).toList());
+            held.removeIf(message -> !isHeld(message));
+            flow(random.nextInt(4) == 0 ? random.nextInt(4) : FLOW_ROUNDS_MAX);
+        }
+    }
+
+    private void act(Action action, Member member) {
+        note(action.name(), member.id);
+        switch (action) {
+            case READ -> requestRead(member);
+            case CAMPAIGN -> campaignOrTransfer(member);
+            case REPORT_STOPPED -> members.forEach(each -> each.raft.reportStopped(member.id));
+            case COMPACT -> compact(member);
+            case RECONFIGURE -> {
+                if (random.nextInt(4) == 0) {
+                    reconfigure(anyLeaderOr(member));
+                } else {
+                    changeVoter(anyLeaderOr(member));
+                }
+            }
+            case STALL_DISK -> member.diskStalledUntil = endOfStall();
+            case STALL_APPLY -> member.applyStalledUntil = endOfStall();
+            case HOLD_LINKS -> holdLinks(member);
+            case PARTITION -> {
+                sideMask = random.nextLong();
+                partitionedUntil = endOfStall();
+            }
+            case POWER_CUT -> cutPower(member);
+        }
+    }
+
+    private int endOfStall() {
+        return now + 1 + random.nextInt(stallMax);
+    }
+
+    private void holdLinks(Member member) {
+        member.heldMask = random.nextBoolean() ? -1 : random.nextLong();
+        member.heldUntil = endOfStall();
+    }
+
+    private Member anyLeaderOr(Member other) {
+        List<Member> leaders = members.stream()
+                .filter(member -> member.raft.softState().role() == RaftRole.LEADER)
+                .toList();
+        return leaders.isEmpty() ? other : leaders.get(random.nextInt(leaders.size()));
+    }
+
+    /** Adds a voter, or removes one. */
+    private void changeVoter(Member member) {
+        long other = 1 + random.nextInt(members.size());
+        ConfChangeType type =
+                member.confState.voters().contains(other) ? ConfChangeType.REMOVE_NODE : ConfChangeType.ADD_NODE;
+        note(type.name(), other);
+        member.raft.proposeConfChange(new ConfChangeV2(
+                ConfChangeTransition.of(0), List.of(new ConfChangeSingle(type, other)), ByteString.EMPTY));
+    }
+
+    /**
+     * The power fails while the member writes all its pending appends, and it starts again. As in the server's log, one
+     * hard state follows all entries, so a torn write can keep many entries without their term and commit index.
+     */
+    private void cutPower(Member member) {
+        HardState last = HardState.EMPTY;
+        for (AppendWork work : member.appendWork) {
+            Message append = work.message();
+            if (append.snapshot() != null) {
+                break;
+            }
+            append.entries().forEach(entry -> member.disk.write(Snapshot.EMPTY, List.of(entry), HardState.EMPTY));
+            last = append.term() == 0 ? last : new HardState(append.term(), append.vote(), append.commit());
+        }
+        member.disk.write(Snapshot.EMPTY, List.of(), last);
+        note("power cut", member.id);
+        member.crash();
+        member.restart();
+        // What is on its way to the old process reaches the new one, which may campaign before that.
+        holdLinks(member);
+        if (random.nextBoolean()) {
+            campaign(member);
+        }
+    }
+
+    private boolean isHeld(Message message) {
+        Member to = members.get((int) message.to() - 1);
+        return now < to.heldUntil && (to.heldMask >>> message.from() & 1) != 0;
+    }
+
+    /** The power fails mostly where it matters: in long writes, and in elections. */
+    private boolean losesPower(Member member, Ready ready) {
+        boolean campaigns = member.raft.softState().role() == RaftRole.CANDIDATE;
+        int perMille = campaigns
+                ? campaignCutPerMille
+                : entryCutPerMille * ready.entries().size();
+        return ready.mustSync() && random.nextInt(1000) < perMille;
+    }
+
+    /** Lets all parts work that are not stalled. In a round, each message makes one hop. */
+    private void flow(int rounds) {
+        for (int round = 0; round < rounds; round++) {
+            for (int i = network.size(); i > 0; i--) {
+                deliverOne();
+            }
+            for (Member member : members) {
+                if (member.raft.hasReady() && losesPower(member, takeReady(member))) {
+                    cutPower(member);
+                }
+                finish(member);
+                observe(member);
+            }
+            if (network.isEmpty()) {
+                return;
+            }
+        }
+    }
+
     private void deliverOne() {
         if (network.isEmpty()) {
             return;
@@ -349,6 +563,10 @@ final class ClusterSimulation {
         int at = random.nextInt(4) == 0 ? random.nextInt(network.size()) : 0;
         Message message = network.remove(at);
         Member to = members.get((int) message.to() - 1);
+        if (isHeld(message)) {
+            held.add(message);
+            return;
+        }
         if (faults && random.nextInt(100) < lossPercent || isCut(message) || !to.running) {
             note("lose", message);
             reportLostSnapshot(message);
@@ -401,11 +619,22 @@ final class ClusterSimulation {
     private void campaignOrTransfer(Member member) {
         long other = 1 + random.nextInt(members.size());
         if (random.nextBoolean()) {
-            note("campaign " + member.id);
-            member.raft.campaign();
+            campaign(member);
         } else {
             note("transfer at " + member.id + " to " + other);
             member.raft.transferLeader(member.id, other);
+        }
+    }
+
+    private void campaign(Member member) {
+        note("campaign " + member.id);
+        RaftMachine machine = member.raft.machine();
+        if (!trustsCommitIndex) {
+            member.raft.campaign();
+        } else if (machine.role().kind() != RaftRole.LEADER
+                && machine.isPromotable()
+                && !machine.log().hasUnappliedConfChange()) {
+            machine.campaign(preVote ? CampaignKind.PRE_ELECTION : CampaignKind.ELECTION);
         }
     }
 
@@ -455,7 +684,7 @@ final class ClusterSimulation {
     }
 
     private boolean crashesHere(Member member) {
-        if (faults && crashPerMille > 0 && random.nextInt(50) == 0) {
+        if (faults && pace == Pace.EVEN && crashPerMille > 0 && random.nextInt(50) == 0) {
             note("crash " + member.id + " during work");
             member.crash();
             return true;
@@ -491,8 +720,8 @@ final class ClusterSimulation {
         member.raft.advance();
     }
 
-    private void takeReady(Member member) {
-        Ready ready = member.raft.ready();
+    private Ready takeReady(Member member) {
+        Ready ready = asksEarly ? EarlyVoteRequests.in(member.raft.ready()) : member.raft.ready();
         note("ready " + member.id, ready);
         observeEntries(member, ready);
         observeReads(ready);
@@ -505,6 +734,7 @@ final class ClusterSimulation {
         if (apply != null) {
             member.applyWork.add(apply);
         }
+        return ready;
     }
 
     /** Writes several appends, and syncs once for all of them. */
@@ -646,6 +876,8 @@ final class ClusterSimulation {
         note("recover");
         faults = false;
         sideMask = 0;
+        now = Integer.MAX_VALUE;
+        network.addAll(0, held);
         for (Member member : members) {
             if (member.running && protectsFromRemovedMembers()) {
                 member.crash();
@@ -770,7 +1002,7 @@ final class ClusterSimulation {
 
     private boolean finish(Member member) {
         boolean busy = false;
-        while (member.raft.hasReady() || !member.appendWork.isEmpty() || !member.applyWork.isEmpty()) {
+        while (member.raft.hasReady() || member.canAppend() || member.canApply()) {
             busy = true;
             if (member.raft.hasReady()) {
                 if (async) {
@@ -779,17 +1011,20 @@ final class ClusterSimulation {
                     workSynchronously(member);
                 }
             }
-            if (!member.appendWork.isEmpty()) {
+            if (member.canAppend()) {
                 append(member);
             }
-            apply(member);
+            if (member.canApply()) {
+                apply(member);
+            }
         }
         return busy;
     }
 
     @Override
     public String toString() {
-        return "seed " + seed + ", " + members.size() + " members, async " + async + ", preVote " + preVote
+        return "seed " + seed + ", pace " + pace + ", " + members.size() + " members, async " + async + ", preVote "
+                + preVote
                 + ", checkQuorum " + checkQuorum + ", stepDownOnRemoval " + stepDownOnRemoval + ", reconfigures "
                 + reconfigures + ", compacts " + compacts + ", loss " + lossPercent + "%, repeat " + repeatPercent
                 + "%, crash " + crashPerMille + "/1000, partition " + partitionPerMille + "/1000, maxSizePerMessage "
