@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What the log of a member has reported as durable, across restarts. A vote or an acknowledgement must be durable when
- * it is sent, and a restart must find it. So a broken promise is noticed long before another member relies on it.
+ * What the log of a member has reported as durable, across restarts. A vote, a request for one or an acknowledgement
+ * must be durable when it is sent, and a restart must find it. So a broken promise is noticed long before another
+ * member relies on it.
  */
 final class DurableState {
     private final long member;
@@ -104,11 +105,30 @@ final class DurableState {
         if (message.type() == MessageType.VOTE_RESP && (message.term() > term || vote != message.to())) {
             throw broken("sends a vote that is not durable: " + message);
         }
+        if (message.type() == MessageType.VOTE && (message.term() > term || vote != member)) {
+            throw broken("asks for votes in a term that is not durable: " + message);
+        }
         if (message.type() == MessageType.APP_RESP) {
             if (message.index() > terms.lastKey() || message.index() > 0 && message.term() > term) {
                 throw broken("acknowledges what is not durable: " + message);
             }
             acknowledged = Math.max(acknowledged, message.index());
+        }
+    }
+
+    /**
+     * The member sends this request for a vote or pre-vote, with the voters of this applied index. Their quorums are
+     * sure to overlap only with those of the next configuration.
+     */
+    void campaigns(Message request, long applied) {
+        if (holds(request.index(), request.logTerm())
+                && changes.tailSet(applied, false).stream()
+                                .filter(index -> index <= request.index())
+                                .count()
+                        > 1) {
+            throw new AssertionError(
+                    "configuration: " + Long.toHexString(member) + " campaigns with the voters of index " + applied
+                            + ", but its log has the changes " + changes.tailSet(applied, false));
         }
     }
 

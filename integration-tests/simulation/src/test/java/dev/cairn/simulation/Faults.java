@@ -130,6 +130,7 @@ final class Faults {
                 // Sometimes all members lose power at the same time.
                 for (SimMember each : random.nextInt(8) == 0 ? simulation.members() : List.of(member)) {
                     each.crash();
+                    keepMessagesFor(each);
                     later(duration(), () -> startAgain(each));
                 }
             }
@@ -138,6 +139,15 @@ final class Faults {
                     member.disk().cutAfter(random.nextInt(random.nextBoolean() ? 8 : 40));
                     awaitPowerCut(member);
                 }
+            }
+            case TORN_CATCH_UP -> {
+                eachLink(member, true, false, (from, to) -> network.cut(from, to, nanos));
+                later(nanos, () -> {
+                    if (member.isUp()) {
+                        member.disk().cutDuringSync();
+                        awaitPowerCut(member);
+                    }
+                });
             }
             case PARTITION -> partition(nanos);
             case ISOLATION -> {
@@ -213,6 +223,18 @@ final class Faults {
     /** Links do not stop at the same moment, so a request may pass and its response stay behind. */
     private void hold(long from, long to, long nanos) {
         later(random.nextLong(4 * MILLISECOND), () -> network.hold(from, to, nanos));
+    }
+
+    /** Some links to a member that is down hold their messages, at times until it has campaigned again. */
+    private void keepMessagesFor(SimMember member) {
+        if (mix.late()) {
+            long nanos = random.nextLong(3 * Options.ELECTION_NANOS);
+            eachLink(member, true, false, (from, to) -> {
+                if (random.nextInt(4) != 0) {
+                    network.hold(from, to, nanos + random.nextLong(1 + nanos / 4));
+                }
+            });
+        }
     }
 
     private void partition(long nanos) {
@@ -294,6 +316,7 @@ final class Faults {
                 scheduler.after(random.nextLong(3_000_000), "die", () -> {
                     if (!stopped && member.process() != null) {
                         member.crash();
+                        keepMessagesFor(member);
                         scheduler.after(
                                 random.nextLong(random.nextBoolean() ? 5_000_000 : 300_000_000),
                                 "start",
@@ -309,6 +332,7 @@ final class Faults {
             if (member.isUp()) {
                 awaitPowerCut(member);
             } else {
+                keepMessagesFor(member);
                 startAgain(member);
             }
         });

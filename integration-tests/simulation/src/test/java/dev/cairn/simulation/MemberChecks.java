@@ -230,6 +230,9 @@ final class MemberChecks {
             return;
         }
         durable.sends(message);
+        if (message.type() == MessageType.VOTE || message.type() == MessageType.PRE_VOTE) {
+            durable.campaigns(message, core.raft().status().applied());
+        }
         if (isReadBack(message)) {
             long inMemory = log.firstIndex();
             invariants.readsBack(

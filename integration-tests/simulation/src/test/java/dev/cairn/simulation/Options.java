@@ -126,6 +126,24 @@ record Options(
                 ExtraLoad.NONE);
     }
 
+    /** A cluster whose membership changes faster than some members follow. Its clients only write and read. */
+    static Options forChanges(SplittableRandom random) {
+        return new Options(
+                3 + random.nextInt(3),
+                true,
+                syncNanosMax(random),
+                0,
+                random.nextInt(4) != 0,
+                random.nextInt(4) == 0,
+                false,
+                (int) Weights.oneOf(random, 0, 0, 30),
+                false,
+                false,
+                FaultMix.lagging(random),
+                Workload.light(random),
+                ExtraLoad.NONE);
+    }
+
     /** A cluster for {@link ReturningLeaders}. In half of the runs, few other faults interrupt their steps. */
     static Options forReturningLeaders(SplittableRandom random) {
         return new Options(

@@ -29,7 +29,7 @@ final class Reconfigurations {
     private boolean risked;
     private int made;
 
-    /** @param pause the minimum time between two changes */
+    /** @param pause the minimum time between two series of changes */
     Reconfigurations(Simulation simulation, SimScheduler scheduler, long pause) {
         this.pause = pause;
         this.simulation = simulation;
@@ -118,6 +118,10 @@ final class Reconfigurations {
                             scheduler.note(
                                     "operator: done, " + members.members().size() + " members");
                             startWhoIsNew(members);
+                            if (random.nextBoolean()) {
+                                // A script, which replaces a member or adds several without a pause.
+                                scheduler.after(random.nextLong(5_000_000), "operator", this::act);
+                            }
                         },
                         error -> {
                             scheduler.note("operator: " + error);

@@ -103,6 +103,8 @@ final class Simulation {
         ANY,
         /** Elections occur all the time. */
         STORM,
+        /** The voters change quickly, while members fall behind and tear their writes. */
+        CHANGES,
         /** Deposed leaders lead again, and serve followers from their files: see {@link ReturningLeaders}. */
         RETURNS,
         /** Members lose their data, and repair themselves. */
@@ -112,9 +114,14 @@ final class Simulation {
         /** Two faults or slips of an operator: a {@link MishapRun}, in place of this class. */
         MISHAPS;
 
-        /** A scenario without losses; every fourth one has constant elections, and every eighth returning leaders. */
+        /** A scenario without losses. */
         static Scenario of(long seed) {
-            return seed % 4 == 0 ? STORM : Math.floorMod(seed, 8) == 7 ? RETURNS : ANY;
+            return switch (Math.floorMod(seed, 8)) {
+                case 0, 4 -> STORM;
+                case 6 -> CHANGES;
+                case 7 -> RETURNS;
+                default -> ANY;
+            };
         }
     }
 
@@ -132,6 +139,8 @@ final class Simulation {
             options = Options.forJoins(random, joins);
         } else if (losses != null) {
             options = Options.forLosses(random, losses);
+        } else if (scenario == Scenario.CHANGES) {
+            options = Options.forChanges(random);
         } else if (scenario == Scenario.RETURNS) {
             options = Options.forReturningLeaders(random);
         } else {
@@ -181,7 +190,8 @@ final class Simulation {
         watchers.add(new SimWatcher(this, scheduler, workload.keys().name(1), null));
         faults = new Faults(this, scheduler, network);
         administrator = new Administrator(this, scheduler);
-        operator = new Reconfigurations(this, scheduler, options.faults().eager() ? SECOND / 4 : 3 * SECOND / 2);
+        boolean hasty = options.faults().eager() || scenario == Scenario.CHANGES;
+        operator = new Reconfigurations(this, scheduler, hasty ? SECOND / 4 : 3 * SECOND / 2);
     }
 
     /** Whether the plan lets damage hit so many voters that no quorum is left. */

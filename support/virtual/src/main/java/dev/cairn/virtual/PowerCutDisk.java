@@ -30,6 +30,8 @@ public final class PowerCutDisk extends MemoryDisk {
         PREFIX,
         /** Random sectors. */
         SECTORS,
+        /** Everything but the last sector of the last write. Only after {@link #cutDuringSync}. */
+        ALL_BUT_THE_END,
     }
 
     private abstract static sealed class Operation {
@@ -109,6 +111,7 @@ public final class PowerCutDisk extends MemoryDisk {
     private long freeAt;
     private long operationsUntilCut = Long.MAX_VALUE;
     private boolean cut;
+    private boolean tearing;
     private boolean lying;
     private int starts;
     private long torn;
@@ -142,6 +145,12 @@ public final class PowerCutDisk extends MemoryDisk {
     /** The power fails during an operation, after this many more operations; that operation throws {@link PowerCut}. */
     public void cutAfter(long operations) {
         operationsUntilCut = operations;
+        tearing = false;
+    }
+
+    /** The power fails during the next sync, and the last write before it loses its last sector. */
+    public void cutDuringSync() {
+        tearing = true;
     }
 
     /** Whether {@link PowerCut} was thrown; every later operation throws it too. */
@@ -169,7 +178,9 @@ public final class PowerCutDisk extends MemoryDisk {
     /** Restores the power: nothing is open, and only data that survived exists. */
     public void restart() {
         long now = clock.getAsLong();
-        Survival survival = Survival.values()[random.nextInt(Survival.values().length)];
+        Survival survival = tearing
+                ? Survival.ALL_BUT_THE_END
+                : Survival.values()[random.nextInt(Survival.ALL_BUT_THE_END.ordinal())];
         journal.removeIf(operation -> operation.issuedAt > now);
         List<Operation> unsynced =
                 journal.stream().filter(operation -> operation.syncedAt > now).toList();
@@ -184,6 +195,12 @@ public final class PowerCutDisk extends MemoryDisk {
                 }
             } else if (synced || survival == Survival.EVERYTHING) {
                 apply(operation);
+            } else if (survival == Survival.ALL_BUT_THE_END) {
+                if (operation == unsynced.get(unsynced.size() - 1) && operation instanceof Write write) {
+                    applyFirstSectors(write, (int) ((write.at + write.length - 1) / SECTOR - write.at / SECTOR));
+                } else {
+                    apply(operation);
+                }
             } else if (survival == Survival.SECTORS) {
                 applySectors(operation);
             } else if (survival == Survival.PREFIX) {
@@ -202,6 +219,7 @@ public final class PowerCutDisk extends MemoryDisk {
         reset(root());
         freeAt = now;
         cut = false;
+        tearing = false;
         lying = false;
         operationsUntilCut = Long.MAX_VALUE;
         starts++;
@@ -301,6 +319,7 @@ public final class PowerCutDisk extends MemoryDisk {
 
     @Override
     void sync(Node node) {
+        cut |= tearing;
         beforeOperation();
         if (lying) {
             return;

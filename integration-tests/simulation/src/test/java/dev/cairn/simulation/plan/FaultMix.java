@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param lossy whether single messages are lost, repeated and delayed
  * @param ordered whether links keep the order of their messages
  * @param eager whether members crash immediately after sending a promise, and restart at once
+ * @param late whether the messages to a member that crashes reach its next process, instead of being lost
  */
 public record FaultMix(
         Weights<Kind> kinds,
@@ -29,12 +30,15 @@ public record FaultMix(
         long millisMax,
         boolean lossy,
         boolean ordered,
-        boolean eager) {
+        boolean eager,
+        boolean late) {
 
     public enum Kind {
         CRASH,
         /** Power fails during one of the next disk operations. */
         POWER_CUT,
+        /** A member misses messages, and power fails while it writes what it has missed. */
+        TORN_CATCH_UP,
         /** Two sides, or random links, lose their messages. */
         PARTITION,
         /** One member loses all messages from or to the others. */
@@ -90,6 +94,11 @@ public record FaultMix(
         return of(random, kinds, 100 + random.nextInt(200), 1000, true);
     }
 
+    /** Members fall behind and lose power, but a quorum works for most of the time. */
+    public static FaultMix lagging(SplittableRandom random) {
+        return of(random, Weights.draw(random, Kind.class, Kind.TORN_CATCH_UP), 30 + random.nextInt(60), 1500, false);
+    }
+
     private static FaultMix of(
             SplittableRandom random, Weights<Kind> kinds, int perMinute, long millisMax, boolean eager) {
         return new FaultMix(
@@ -103,6 +112,7 @@ public record FaultMix(
                 millisMax,
                 random.nextInt(5) < 2,
                 random.nextBoolean(),
-                eager);
+                eager,
+                random.nextBoolean());
     }
 }
