@@ -30,7 +30,7 @@ class ElectionAfterCrashTest {
     private final List<Message> writes = new ArrayList<>();
     private final List<Message> sent = new ArrayList<>();
     private boolean diskHangs;
-    private RaftNode node;
+    private RaftNode node = new RaftNode(config().build());
 
     @Test
     void shouldAskForVotesOnlyWhenTermVoteAndEntriesAreDurable() {
