@@ -40,7 +40,8 @@ public final class CompressedKeyValue {
         to.put(original.slice(0, valueStart)).put(original.slice(valueEnd, length - valueEnd));
     }
 
-    static int crc(ByteBuffer original) {
+    /** The CRC-32C of a key-value that is not compressed. */
+    public static int crc(ByteBuffer original) {
         CRC32C crc = new CRC32C();
         crc.update(original.duplicate());
         return (int) crc.getValue();

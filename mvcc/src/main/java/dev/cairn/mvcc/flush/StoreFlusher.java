@@ -32,6 +32,7 @@ import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.view.CompactionPins;
+import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import dev.cairn.mvcc.view.StoreState;
@@ -692,6 +693,11 @@ public final class StoreFlusher implements Flusher {
         SmallTables.write(txn, meta, Layout.META_CONSISTENT_INDEX, bytesOf(applied.index()));
         SmallTables.write(txn, meta, Layout.META_TERM, bytesOf(applied.term()));
         txn.put(Layout.STORE, Layout.STORE_KEYS, Layout.longBytes(applied.keys()));
+        ContentHash.record(txn, applied.hash());
+        ByteString lineage = applied.lineage();
+        if (!lineage.isEmpty() && !lineage.asReadOnlyByteBuffer().equals(txn.get(Layout.STORE, Layout.STORE_LINEAGE))) {
+            lineage.copyTo(txn.reserve(Layout.STORE, Layout.STORE_LINEAGE, lineage.size()));
+        }
     }
 
     private static ByteString bytesOf(long value) {

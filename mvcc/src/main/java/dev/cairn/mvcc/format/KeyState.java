@@ -3,6 +3,7 @@ package dev.cairn.mvcc.format;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
 import java.nio.ByteBuffer;
 
 /**
@@ -11,7 +12,7 @@ import java.nio.ByteBuffer;
  *
  * <pre>
  * step and flags 1 | fields 1 | mod main 6 | [mod sub 4] | [id main 6] | [id sub 4] | [create 6] | [lease 8]
- *     | version, varint | length, varint
+ *     | version, varint | length, varint | checksum 4
  * </pre>
  *
  * <p>A field in brackets is there only if its bit in {@code fields} is set. Otherwise it has the value that most keys
@@ -20,9 +21,11 @@ import java.nio.ByteBuffer;
  *
  * <pre>
  * step and flags 1 | mod main 8 | mod sub 4 | id main 8 | id sub 4 | create 8 | version 8 | lease 8 | length 4
+ *     | checksum 4
  * </pre>
  *
- * <p>Stores of formats 1 and 2 have the long form only, some of them without the length, which reads as 0.
+ * <p>Stores of formats 1 and 2 have the long form only, some of them without the length. An entry of any format
+ * may end before its checksum. A missing field reads as 0.
  *
  * @param id the revision at which the key's entry was created
  * @param revision the revision of this version
@@ -33,6 +36,8 @@ import java.nio.ByteBuffer;
  * @param lease the lease that the key is attached to, or 0
  * @param keyValueBytes the length of the encoded key-value, so that a range can be measured without reading its values;
  *     0 if unknown
+ * @param checksum see {@link #checksumOf}; 0 if unknown. With it, a write updates the hash of the store without reading
+ *     the value that it replaces
  */
 public record KeyState(
         Revision id,
@@ -42,7 +47,8 @@ public record KeyState(
         long create,
         long version,
         long lease,
-        int keyValueBytes) {
+        int keyValueBytes,
+        int checksum) {
     private static final int TOMBSTONE = 1;
     private static final int SHORT = 2;
 
@@ -72,7 +78,15 @@ public record KeyState(
 
     /** The state of a deleted key. */
     public static KeyState tombstone(Revision id, Revision revision, int step) {
-        return new KeyState(id, revision, step, true, 0, 0, 0, 0);
+        return new KeyState(id, revision, step, true, 0, 0, 0, 0, 0);
+    }
+
+    /** The CRC-32C of an encoded key-value, which may be compressed, but 1 in place of 0. */
+    public static int checksumOf(ByteBuffer keyValue) {
+        int crc = CompressedKeyValue.isCompressed(keyValue)
+                ? CompressedKeyValue.checksum(keyValue)
+                : CompressedKeyValue.crc(keyValue);
+        return crc == 0 ? 1 : crc;
     }
 
     /** This version as its lease knows it. */
@@ -103,15 +117,23 @@ public record KeyState(
 
     /** The length of the encoded state. */
     public int bytes() {
+        int checksumBytes = checksum == 0 ? 0 : Integer.BYTES;
         if (!isShort()) {
-            return LONG_BYTES;
+            return LONG_BYTES + checksumBytes;
         }
         int fixed = versionAt(fields());
-        return tombstone ? fixed : fixed + Varint.bytes(version) + Varint.bytes(keyValueBytes);
+        return tombstone ? fixed : fixed + Varint.bytes(version) + Varint.bytes(keyValueBytes) + checksumBytes;
     }
 
     /** Encodes the state into a buffer of {@link #bytes} bytes. */
     public void encode(ByteBuffer to) {
+        encodeFields(to);
+        if (checksum != 0) {
+            to.putInt(checksum);
+        }
+    }
+
+    private void encodeFields(ByteBuffer to) {
         int flags = tombstone ? TOMBSTONE : 0;
         if (!isShort()) {
             to.put(Layout.head(step, flags));
@@ -161,7 +183,8 @@ public record KeyState(
                 createAt(from),
                 versionAt(from),
                 leaseAt(from),
-                keyValueBytesAt(from));
+                keyValueBytesAt(from),
+                checksumAt(from));
     }
 
     // For scans, which read one field of many entries.
@@ -269,6 +292,19 @@ public record KeyState(
         }
         int at = versionAt(encoded.get(FIELDS_AT));
         return (int) Varint.at(encoded, at + Varint.bytes(Varint.at(encoded, at)));
+    }
+
+    public static int checksumAt(ByteBuffer encoded) {
+        if (isTombstone(encoded)) {
+            return 0;
+        }
+        int at = LONG_BYTES;
+        if (isShort(encoded)) {
+            at = versionAt(encoded.get(FIELDS_AT));
+            at += Varint.bytes(Varint.at(encoded, at));
+            at += Varint.bytes(Varint.at(encoded, at));
+        }
+        return encoded.remaining() < at + Integer.BYTES ? 0 : encoded.getInt(at);
     }
 
     public static long createAt(ByteBuffer encoded) {

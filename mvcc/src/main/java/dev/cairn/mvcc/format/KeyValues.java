@@ -19,6 +19,10 @@ public final class KeyValues {
     private KeyValues() {}
 
     public static ByteString encode(ByteString key, long create, long mod, long version, ByteString value, long lease) {
+        return UnsafeByteOperations.unsafeWrap(toArray(key, create, mod, version, value, lease));
+    }
+
+    public static byte[] toArray(ByteString key, long create, long mod, long version, ByteString value, long lease) {
         byte[] encoded = new byte[size(key, create, mod, version, value, lease)];
         CodedOutputStream out = CodedOutputStream.newInstance(encoded);
         try {
@@ -27,7 +31,7 @@ public final class KeyValues {
             throw new UncheckedIOException(e);
         }
         out.checkNoSpaceLeft();
-        return UnsafeByteOperations.unsafeWrap(encoded);
+        return encoded;
     }
 
     private static int size(ByteString key, long create, long mod, long version, ByteString value, long lease) {

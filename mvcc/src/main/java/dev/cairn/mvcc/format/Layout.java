@@ -25,7 +25,7 @@ import java.util.Objects;
  * idx    user key, in chunks              {@link KeyState}: the newest version of the key
  * hist   key id 12 | main 8 | sub 4       tombstone 1: a superseded milestone among the key's versions
  * long   node id 8 | chunk                the chunks of long keys, see {@link KeyTable}
- * store  name                             data of this store alone: its format, the numbers of keys and flushes
+ * store  name                             data of this store alone: its format, its hash, counters
  * alarm, auth, authRoles, ...             etcd's buckets, see {@link Table}
  * </pre>
  *
@@ -79,6 +79,12 @@ public final class Layout {
 
     public static final byte[] STORE_FORMAT = {'f', 'o', 'r', 'm', 'a', 't'};
     public static final byte[] STORE_KEYS = {'k', 'e', 'y', 's'};
+
+    /** The applied index, 8 bytes, and the {@code ContentHash} at that index, 8 bytes. */
+    public static final byte[] STORE_HASH = "hash".getBytes(StandardCharsets.US_ASCII);
+
+    /** What the member knows about the terms of the applied entries. The store does not interpret it. */
+    public static final byte[] STORE_LINEAGE = "lineage".getBytes(StandardCharsets.US_ASCII);
 
     /** The number of flushes, see {@code KeyCounts}; absent before the first. */
     public static final byte[] STORE_FLUSHES = {'f', 'l', 'u', 's', 'h', 'e', 's'};

@@ -85,14 +85,23 @@ public record RevisionRecord(
                 keyValueBytes(from));
     }
 
-    /** The state of the key at the revision of this record. */
+    /** The state of the key at the revision of this record, without the checksum, which no read needs. */
     public KeyState state(Revision revision) {
+        return state(revision, 0);
+    }
+
+    /** As {@link #state(Revision)}, but as the index stores it. */
+    public KeyState indexEntry(Revision revision, ByteBuffer encoded) {
+        return state(revision, KeyState.checksumOf(stored(encoded)));
+    }
+
+    private KeyState state(Revision revision, int checksum) {
         if (tombstone) {
             return KeyState.tombstone(id, revision, step);
         }
 
         return new KeyState(
-                id, revision, step, false, fields.create(), fields.version(), fields.lease(), keyValueBytes);
+                id, revision, step, false, fields.create(), fields.version(), fields.lease(), keyValueBytes, checksum);
     }
 
     public static Revision idOf(Revision revision, ByteBuffer encoded) {

@@ -208,7 +208,7 @@ public final class BufferedIndex extends ForwardingBackend {
         }
         byte[] key = record.fields().key().toByteArray();
         if (isBuffered(key)) {
-            KeyState state = record.state(revision);
+            KeyState state = record.indexEntry(revision, encoded);
             state.encode(to.idx.put(key, state.bytes(), transaction));
         }
         Revision previous = record.previous();

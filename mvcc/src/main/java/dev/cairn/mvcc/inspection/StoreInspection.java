@@ -24,6 +24,7 @@ import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.index.BufferedIndex;
 import dev.cairn.mvcc.recovery.StoreAtStart;
+import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import java.io.IOException;
@@ -117,6 +118,9 @@ public final class StoreInspection {
                 checkCompression(txn);
                 checkNodes(txn);
                 checkCompaction(recovered);
+            }
+            if (problems == 0 && !ContentHash.matches(txn)) {
+                problem("the keys, leases, users and alarms do not match the hash that the store has recorded");
             }
         }
         return new Result(

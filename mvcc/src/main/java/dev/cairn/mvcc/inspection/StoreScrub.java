@@ -23,13 +23,16 @@ import org.jspecify.annotations.Nullable;
  * compaction and no reuse of pages, and continues in the new file after a defragmentation or a received snapshot. A
  * table is read up to the key that was its last one when the pass reached it, so that writes cannot prolong the pass.
  *
- * <p>Unlike a read, the pass does not make the store fail: nobody has asked for the damaged record yet.
+ * <p>Unlike a read, the pass does not make the store fail: nobody has asked for the damaged record yet. It begins and ends
+ * with the checks of a {@link ContentScrub}, the first of which may.
  */
 public final class StoreScrub {
     /** What a record counts in addition to its length, since searching it takes as long as reading that much. */
     private static final int RECORD_COST_BYTES = 256;
 
     private final StoreState state;
+    private final ContentScrub content;
+    private boolean summed;
     private final StoreFailure unreported = new StoreFailure(cause -> {});
 
     /** An array for each length of a key, so that a record allocates nothing. */
@@ -44,10 +47,11 @@ public final class StoreScrub {
 
     public StoreScrub(StoreState state) {
         this.state = state;
+        content = new ContentScrub(state);
     }
 
     public boolean isDone() {
-        return table == Layout.TABLES.size();
+        return table == Layout.TABLES.size() && content.isDone();
     }
 
     /**
@@ -58,6 +62,14 @@ public final class StoreScrub {
      * @throws dev.cairn.mvcc.backend.BackendException when the storage refuses to read
      */
     public long step(long bytesMax) {
+        if (!summed) {
+            summed = true;
+            content.checkSum();
+            return 0;
+        }
+        if (table == Layout.TABLES.size()) {
+            return content.checkRecords(bytesMax, RECORD_COST_BYTES);
+        }
         TableRef current = Layout.TABLES.get(table);
         long bytes = 0;
         long cost = 0;

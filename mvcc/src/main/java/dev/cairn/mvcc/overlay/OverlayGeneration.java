@@ -38,8 +38,10 @@ public final class OverlayGeneration {
      * The state of the log after the last entry in this generation.
      *
      * @param keys the number of live keys at that point
+     * @param hash the {@code ContentHash} at that point
+     * @param lineage see {@code Layout.STORE_LINEAGE}
      */
-    public record Applied(long index, long term, long keys) {}
+    public record Applied(long index, long term, long keys, long hash, ByteString lineage) {}
 
     /**
      * The latest change of a pair in one of the small tables.

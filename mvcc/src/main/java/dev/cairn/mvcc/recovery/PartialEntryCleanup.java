@@ -143,6 +143,6 @@ public final class PartialEntryCleanup {
             throw new DamagedStoreException(
                     "revision " + revision + " refers to revision " + previous + ", which is missing");
         }
-        return RevisionRecord.decode(previous, record).state(previous);
+        return RevisionRecord.decode(previous, record).indexEntry(previous, record);
     }
 }

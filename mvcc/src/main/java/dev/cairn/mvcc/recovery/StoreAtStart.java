@@ -24,8 +24,10 @@ import java.nio.ByteBuffer;
  * @param finished the last completed compaction; -1 if there was none
  * @param scheduled the last requested compaction; -1 if there was none
  * @param keys the number of live keys
+ * @param lineage see {@link Layout#STORE_LINEAGE}; empty if there is none
  */
-public record StoreAtStart(AppliedState applied, long current, long finished, long scheduled, long keys) {
+public record StoreAtStart(
+        AppliedState applied, long current, long finished, long scheduled, long keys, ByteString lineage) {
     /** The revision of a store to which nothing was ever written. */
     private static final long EMPTY_REVISION = 1;
 
@@ -68,7 +70,8 @@ public record StoreAtStart(AppliedState applied, long current, long finished, lo
             txn.put(Layout.STORE, Layout.STORE_KEYS, Layout.longBytes(0));
             txn.commit();
         }
-        return new StoreAtStart(new AppliedState(0, 0, ByteString.EMPTY), EMPTY_REVISION, NEVER, NEVER, 0);
+        return new StoreAtStart(
+                new AppliedState(0, 0, ByteString.EMPTY), EMPTY_REVISION, NEVER, NEVER, 0, ByteString.EMPTY);
     }
 
     private static void checkFormat(long format) {
@@ -102,7 +105,9 @@ public record StoreAtStart(AppliedState applied, long current, long finished, lo
         current = Math.max(current, Math.max(finished, scheduled));
         ByteBuffer keys = txn.get(Layout.STORE, Layout.STORE_KEYS);
         long liveKeys = keys == null ? 0 : keys.getLong(0);
-        return new StoreAtStart(applied(txn), current, finished, scheduled, liveKeys);
+        ByteBuffer stored = txn.get(Layout.STORE, Layout.STORE_LINEAGE);
+        ByteString lineage = stored == null ? ByteString.EMPTY : ByteString.copyFrom(stored);
+        return new StoreAtStart(applied(txn), current, finished, scheduled, liveKeys, lineage);
     }
 
     /** The last log entry whose changes are in the backend. */

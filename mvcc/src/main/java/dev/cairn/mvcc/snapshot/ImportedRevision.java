@@ -80,7 +80,16 @@ public record ImportedRevision(
         int step = Layout.nextStep(before == null ? 0 : before.step());
         return tombstone
                 ? KeyState.tombstone(id, revision, step)
-                : new KeyState(id, revision, step, false, create, version, lease, keyValue.size());
+                : new KeyState(
+                        id,
+                        revision,
+                        step,
+                        false,
+                        create,
+                        version,
+                        lease,
+                        keyValue.size(),
+                        KeyState.checksumOf(keyValue.asReadOnlyByteBuffer()));
     }
 
     public static String place(byte[] key) {

@@ -22,6 +22,7 @@ import dev.cairn.mvcc.format.RevisionWriter;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.format.Version;
 import dev.cairn.mvcc.recovery.StoreAtStart;
+import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import java.nio.ByteBuffer;
@@ -314,6 +315,7 @@ public final class StoreLoader implements AutoCloseable {
         try (WriteTxn txn = backend.write()) {
             writeKeys(txn);
             txn.put(Layout.STORE, Layout.STORE_KEYS, Layout.longBytes(keys));
+            ContentHash.record(txn, ContentHash.compute(txn));
             txn.put(Layout.STORE, Layout.STORE_FORMAT, Layout.longBytes(Layout.FORMAT));
             txn.commit();
         }

@@ -8,6 +8,7 @@ import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.BucketVisitor;
+import dev.cairn.mvcc.Checksums;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.EventListener;
 import dev.cairn.mvcc.Flusher;
@@ -60,6 +61,7 @@ import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.snapshot.TableJournal;
 import dev.cairn.mvcc.view.CompactionPins;
+import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.HistoryReader;
 import dev.cairn.mvcc.view.LeasedKeyReader;
 import dev.cairn.mvcc.view.ReadView;
@@ -138,6 +140,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
 
     private EventListener listener = NO_LISTENER;
     private long appliedIndex;
+    private ByteString lineage;
 
     private MvccStore(StoreAtStart recovered, StoreState state, StoreOptions options) {
         this.state = state;
@@ -156,6 +159,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         this.memory = options.memory();
         this.retentionFactory = new ResponseRetention.Factory(state, pins, memory);
         this.appliedIndex = recovered.applied().index();
+        this.lineage = recovered.lineage();
         this.journal = new TableJournal(MemoryCap.JOURNAL.of(memory.heapBytes()));
         this.indexBytesMax = options.indexBytesMax();
         accounting.quotas().restore(tables);
@@ -661,7 +665,25 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         appliedIndex = index;
         settings.applied(currentRevision(), index);
         journal.applied(currentRevision(), index);
-        state.overlay().endEntry(new OverlayGeneration.Applied(index, term, state.keys()));
+        state.overlay().endEntry(new OverlayGeneration.Applied(index, term, state.keys(), state.hash(), lineage));
+    }
+
+    /**
+     * A hash of the {@linkplain ContentHash content} and of the current and the compacted revision, in constant time.
+     * Members that have applied the same entries have the same hash. Apply loop only.
+     */
+    public long stateHash() {
+        return Checksums.mix(Checksums.mix(state.hash(), state.current()), Math.max(0, state.compacted()));
+    }
+
+    /** The member's note on the terms of the applied entries. It outlasts {@link #replace}. Apply loop only. */
+    public ByteString lineage() {
+        return lineage;
+    }
+
+    /** Replaces that note. It becomes durable with the next entry, and is no part of any image. Apply loop only. */
+    public void setLineage(ByteString note) {
+        lineage = note;
     }
 
     @Override

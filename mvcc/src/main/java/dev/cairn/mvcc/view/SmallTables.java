@@ -60,12 +60,19 @@ public final class SmallTables implements Tables {
 
     @Override
     public void put(Table table, ByteString key, ByteString value) {
-        state.overlay().active().put(table, key, value);
+        change(table, key, value);
     }
 
     @Override
     public void delete(Table table, ByteString key) {
-        state.overlay().active().put(table, key, null);
+        change(table, key, null);
+    }
+
+    private void change(Table table, ByteString key, @Nullable ByteString value) {
+        if (ContentHash.TABLES.contains(table)) {
+            state.addToHash(ContentHash.ofRow(table, key, value) - ContentHash.ofRow(table, key, get(table, key)));
+        }
+        state.overlay().active().put(table, key, value);
     }
 
     @Override

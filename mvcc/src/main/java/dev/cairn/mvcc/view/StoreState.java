@@ -43,6 +43,9 @@ public final class StoreState {
     private volatile long compacted;
     private volatile long keys;
 
+    /** See {@link ContentHash}. Confined to the apply loop. */
+    private long hash;
+
     // Written under the flusher's lock.
     private volatile long savedBytes;
     private volatile long paddingBytes;
@@ -58,7 +61,14 @@ public final class StoreState {
         this.compacted = compacted;
         this.keys = keys;
         this.revisions = new RevisionReader(failure);
+        hash = hashOf(backend);
         refreshTotals();
+    }
+
+    private static long hashOf(BufferedIndex backend) {
+        try (ReadTxn txn = backend.read()) {
+            return ContentHash.recorded(txn).orElseGet(() -> ContentHash.compute(txn));
+        }
     }
 
     private Base emptyBase(BufferedIndex backend) {
@@ -89,6 +99,7 @@ public final class StoreState {
      */
     public Backend replace(BufferedIndex newer, long newCurrent, long newCompacted, long newKeys, CompactionPins pins) {
         Backend before = base.backend();
+        hash = hashOf(newer);
         compacted = Math.max(compacted, newCompacted);
         // A reader that pins later finds its revision compacted, and one that sees the new store finds its pin broken.
         pins.breakAll();
@@ -130,6 +141,16 @@ public final class StoreState {
 
     public long keys() {
         return keys;
+    }
+
+    /** The {@link ContentHash} after all writes so far. Called on the apply loop. */
+    public long hash() {
+        return hash;
+    }
+
+    /** Called on the apply loop. */
+    public void addToHash(long difference) {
+        hash += difference;
     }
 
     /** Makes the revision visible to readers. Called on the apply loop. */

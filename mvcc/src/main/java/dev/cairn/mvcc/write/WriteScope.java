@@ -1,6 +1,7 @@
 package dev.cairn.mvcc.write;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.EventListener;
@@ -17,6 +18,7 @@ import dev.cairn.mvcc.format.Version;
 import dev.cairn.mvcc.overlay.OverlayGeneration;
 import dev.cairn.mvcc.range.KeyValueCollector;
 import dev.cairn.mvcc.range.ResponseRetention;
+import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
@@ -129,11 +131,19 @@ public final class WriteScope implements AutoCloseable {
         long version = lives && old != null ? old.version() + 1 : 1;
         Revision revision = nextRevision();
         Predecessor predecessor = predecessor(old, revision);
-        ByteString keyValue = KeyValues.encode(key, create, revision.main(), version, value, lease);
+        byte[] keyValue = KeyValues.toArray(key, create, revision.main(), version, value, lease);
         KeyState created = new KeyState(
-                predecessor.id(), revision, predecessor.nextStep(), false, create, version, lease, keyValue.size());
+                predecessor.id(),
+                revision,
+                predecessor.nextStep(),
+                false,
+                create,
+                version,
+                lease,
+                keyValue.length,
+                KeyState.checksumOf(ByteBuffer.wrap(keyValue)));
         accounting.quotas().written(view, key, old, value);
-        add(key, old, created, predecessor, keyValue);
+        add(key, old, created, predecessor, UnsafeByteOperations.unsafeWrap(keyValue));
         if (!lives) {
             keys++;
             scan.keyCreated(key);
@@ -302,6 +312,7 @@ public final class WriteScope implements AutoCloseable {
             ByteString key, @Nullable KeyState old, KeyState created, Predecessor predecessor, ByteString keyValue) {
         Version older = old != null && active.changes().mayHold(old.revision()) ? active.newest(key) : null;
         Version version = new Version(key, created, keyValue, predecessor.revision(), predecessor.tombstone(), older);
+        state.addToHash(ContentHash.ofKey(view.txn(), created) - ContentHash.ofKey(view.txn(), old));
         active.add(version);
         lookedUpKey = null;
         accounting.writes().record(key);

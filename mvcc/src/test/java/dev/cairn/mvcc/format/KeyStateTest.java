@@ -41,7 +41,8 @@ class KeyStateTest {
                 random.nextBoolean() ? id.main() : number(),
                 1 + number(),
                 random.nextBoolean() ? 0 : random.nextLong(),
-                random.nextInt() >>> 1 + random.nextInt(31));
+                random.nextInt() >>> 1 + random.nextInt(31),
+                random.nextBoolean() ? 0 : random.nextInt());
     }
 
     private Revision revision() {
@@ -56,9 +57,9 @@ class KeyStateTest {
     @Test
     void shouldTakeFewBytesForAnOrdinaryKey() {
         Revision created = new Revision(1_000_000, 0);
-        KeyState state = new KeyState(created, new Revision(2_000_000, 0), 3, false, 1_000_000, 4, 0, 300);
+        KeyState state = new KeyState(created, new Revision(2_000_000, 0), 3, false, 1_000_000, 4, 0, 300, 0x1234_5678);
 
-        assertThat(state.bytes()).isEqualTo(17);
+        assertThat(state.bytes()).isEqualTo(21);
     }
 
     @Test

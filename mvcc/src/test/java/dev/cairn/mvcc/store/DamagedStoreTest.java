@@ -353,7 +353,7 @@ class DamagedStoreTest {
     /** An intact record of revision 2 that claims to belong to the key with this id. */
     private static Version secondRevision(long id, ByteString key, ByteString value) {
         ByteString keyValue = KeyValues.encode(key, 2, 2, 1, value, 0);
-        KeyState state = new KeyState(new Revision(id, 0), new Revision(2, 0), 1, false, 2, 1, 0, keyValue.size());
+        KeyState state = new KeyState(new Revision(id, 0), new Revision(2, 0), 1, false, 2, 1, 0, keyValue.size(), 0);
         return new Version(key, state, keyValue, null, false, null);
     }
 

@@ -15,6 +15,7 @@ import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.KeyTable;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionRecord;
+import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import java.nio.ByteBuffer;
@@ -72,6 +73,9 @@ public final class StoreCheck {
                     if (!(formatOne && state.keyValueBytes() == 0)) {
                         assertThat(state.keyValueBytes()).isEqualTo(state.tombstone() ? 0 : record.keyValueBytes());
                     }
+                    if (state.checksum() != 0) {
+                        assertThat(state.checksum()).isEqualTo(ContentHash.storedChecksum(txn, state));
+                    }
                     assertThat(named.add(state.revision())).isTrue();
                     live += state.tombstone() ? 0 : 1;
                 }
@@ -126,6 +130,9 @@ public final class StoreCheck {
                 }
             });
             checkNodes(txn);
+            assertThat(ContentHash.matches(txn))
+                    .as("the recorded hash is that of the content")
+                    .isTrue();
         }
     }
 
