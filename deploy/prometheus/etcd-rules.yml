@@ -187,6 +187,15 @@ groups:
           summary: A queue is nearly full.
           description: 'The queue {{ $labels.queue }} of {{ $labels.instance }} of the cluster "{{ $labels.job }}" is filled to {{ $value | humanizePercentage }}; what does not fit waits or is refused.'
           runbook: docs/operate/runbooks.md#heavy-clients
+      - alert: cairnMembersDiffer
+        expr: |
+          cairn_history_differing_peers{job=~".*etcd.*"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: Members have different data.
+          description: 'The data of {{ $value }} members of the cluster "{{ $labels.job }}" differs from that of {{ $labels.instance }}; etcdutl doctor shows what each of them holds.'
+          runbook: docs/operate/runbooks.md#different-data
       - alert: cairnMemberDamaged
         expr: |
           cairn_scrub_damaged{job=~".*etcd.*"} == 1

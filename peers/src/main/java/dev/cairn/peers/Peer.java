@@ -104,6 +104,13 @@ final class Peer {
         return messageWriter.isAttached() ? messageWriter.offer(message) : pipeline.offer(message);
     }
 
+    /** Sends a link heartbeat if there is a message stream with room for it. */
+    void beat(Message heartbeat) {
+        if (messageWriter.isAttached() && messageWriter.offer(heartbeat)) {
+            messageWriter.flush();
+        }
+    }
+
     void flush() {
         messageWriter.flush();
         appendWriter.flush();

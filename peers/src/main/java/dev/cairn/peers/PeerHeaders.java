@@ -1,8 +1,10 @@
 package dev.cairn.peers;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.peers.RaftHost.QuotaSupport;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaderNames;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
+import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,9 @@ final class PeerHeaders {
 
     /** Present in the request for a stream if the sender {@link RaftHost#hasQuorum}. */
     static final String QUORUM = "X-Cairn-Quorum";
+
+    /** The sender's {@link RaftHost#historyReport} in base64, wherever {@link #DIRECTORIES} is. */
+    static final String HISTORY = "X-Cairn-History";
 
     static final String DIRECTORY_MISMATCH = "data directory ID mismatch";
     static final String INCOMPATIBLE_VERSION = "incompatible version";
@@ -56,6 +61,10 @@ final class PeerHeaders {
         if (ids != null) {
             headers.set(DIRECTORIES, ids);
         }
+        ByteString report = host.historyReport();
+        if (!report.isEmpty()) {
+            headers.set(HISTORY, Base64.getEncoder().encodeToString(report.toByteArray()));
+        }
     }
 
     static void presentSuperseded(HttpHeaders headers, PeerConfig config, RaftHost host) {
@@ -78,10 +87,26 @@ final class PeerHeaders {
         return hasUrl ? headers.get(SUPERSEDES, "") : "";
     }
 
-    /** Whether the host exchanges messages with the member of its cluster that has sent these headers. */
+    /**
+     * Whether the host exchanges messages with the member of its cluster that has sent these headers. If so, the host
+     * gets that member's history report.
+     */
     static boolean isAdmitted(HttpHeaders headers, RaftHost host) {
         String ids = headers.get(DIRECTORIES);
-        return ids == null || host.admits(ids);
+        if (ids != null && !host.admits(ids)) {
+            return false;
+        }
+        String report = headers.get(HISTORY);
+        if (report != null) {
+            byte[] decoded;
+            try {
+                decoded = Base64.getDecoder().decode(report);
+            } catch (IllegalArgumentException e) {
+                return false;
+            }
+            host.receiveHistory(ByteString.copyFrom(decoded));
+        }
+        return true;
     }
 
     /** Whether the sender of these headers was removed, and not a member with its ID in another founding. */

@@ -1,6 +1,7 @@
 package dev.cairn.peers;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
@@ -195,6 +196,12 @@ public final class PeerTransport implements AutoCloseable {
             currentPeers.get(i).flush();
         }
         remotes.values().forEach(Pipeline::flush);
+    }
+
+    /** Sends a {@link RaftHost#historyReport} to the peers that have a stream. The others get one with each request. */
+    public void sendReport(ByteString report) {
+        Message heartbeat = LinkHeartbeat.carrying(report);
+        peers.forEach(peer -> peer.beat(heartbeat));
     }
 
     /**

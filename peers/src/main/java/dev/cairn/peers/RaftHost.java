@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.raft.message.Message;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +86,17 @@ public interface RaftHost {
 
     /** Whether a member was permanently removed from the cluster. */
     boolean isRemoved(long id);
+
+    /** What the local member has applied, for its peers; empty if it has no such report. */
+    default ByteString historyReport() {
+        return ByteString.EMPTY;
+    }
+
+    /**
+     * Takes the {@link #historyReport} of an admitted member. Called for each request and each stream before any of its
+     * messages is processed, and for each {@link PeerTransport#sendReport}. etcd sends none.
+     */
+    default void receiveHistory(ByteString report) {}
 
     /** A message to a member could not be delivered. */
     void reportUnreachable(long id);

@@ -295,6 +295,9 @@ final class StreamReader {
                         // A failed HTTP request to the peer marks it inactive. While the streams carry all messages,
                         // no later request would mark it active again, so their heartbeat does.
                         link.status().activate();
+                        if (!message.context().isEmpty()) {
+                            link.host().receiveHistory(message.context());
+                        }
                     } else {
                         inboundFilter.deliver(message);
                     }

@@ -79,6 +79,24 @@ class PeerTransportTest {
     }
 
     @Test
+    void shouldDeliverAHistoryReportBeforeAnyMessageAndLaterOnesOverTheStream() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B)) {
+            for (TestMember member : List.of(a, b)) {
+                member.directoryIds = "ids";
+                member.report = ByteString.copyFromUtf8("first of " + member.id);
+            }
+            connect(a, b);
+            assertThat(a.heardBeforeReport || b.heardBeforeReport).isFalse();
+
+            ByteString later = ByteString.copyFromUtf8("later");
+            a.transport.sendReport(later);
+            awaiting().untilAsserted(() -> assertThat(b.reports).containsOnly(a.report, later));
+            assertThat(b.received).isEmpty();
+        }
+    }
+
+    @Test
     void shouldKeepTheOrderOfAppendsAmongOtherMessages() {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B)) {

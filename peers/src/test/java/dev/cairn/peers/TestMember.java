@@ -1,5 +1,6 @@
 package dev.cairn.peers;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.testing.Ports;
@@ -85,6 +86,12 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
     final Set<String> presented = ConcurrentHashMap.newKeySet();
 
     volatile @Nullable String directoryIds;
+    volatile ByteString report = ByteString.EMPTY;
+
+    /** The history reports of peers, and whether a message has come before the first. */
+    final Set<ByteString> reports = ConcurrentHashMap.newKeySet();
+
+    volatile boolean heardBeforeReport;
     volatile boolean admitting = true;
     volatile boolean foreign;
     volatile boolean full;
@@ -185,6 +192,9 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
 
     @Override
     public boolean process(Message message) {
+        if (reports.isEmpty()) {
+            heardBeforeReport = true;
+        }
         if (full) {
             return false;
         }
@@ -216,6 +226,16 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
         presented.add(ids);
         introductions.incrementAndGet();
         return admitting;
+    }
+
+    @Override
+    public ByteString historyReport() {
+        return report;
+    }
+
+    @Override
+    public void receiveHistory(ByteString theirs) {
+        reports.add(theirs);
     }
 
     @Override

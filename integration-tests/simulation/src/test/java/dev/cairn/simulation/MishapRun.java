@@ -13,7 +13,6 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.simulation.plan.Mishap;
-import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.testing.history.Request;
 import dev.cairn.virtual.VirtualClock;
 import java.util.ArrayList;
@@ -153,24 +152,7 @@ final class MishapRun {
         }
         founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
         clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
-        KeyJournal journal = new KeyJournal();
-        Clusters clusters = new Clusters(scheduler::now, journal);
-        clusters.serves(clusterId);
-        world = new World(
-                scheduler,
-                new SimNetwork(scheduler, true, bug),
-                options,
-                clusters,
-                journal,
-                new LeaseLedger(scheduler, options, clusters, journal),
-                bug,
-                new Metrics(),
-                founders,
-                losses,
-                new Names(scheduler),
-                () -> true,
-                true,
-                keepsRaftsAssumptions());
+        world = World.ofMishaps(scheduler, options, bug, founders, losses, keepsRaftsAssumptions());
         founders.forEach(founder -> machines.add(machine(founder, founder.name())));
         undialled = blocked
                 ? List.of(machines.get(first.machines().get(first.machines().size() - 1)))

@@ -21,6 +21,11 @@ import org.jspecify.annotations.Nullable;
 class PlantedBug {
     static final PlantedBug NONE = new PlantedBug();
 
+    /** Whether history reports arrive. They would end a run with a bug before the check that is meant for it. */
+    boolean comparesHistories() {
+        return this == NONE;
+    }
+
     /** The messages that a member sends instead of the given one. */
     List<Message> onSend(long from, Message message) {
         return List.of(message);

@@ -4,6 +4,7 @@ import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.MemberLimits;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -145,8 +146,8 @@ final class SimEnvironment implements MemberEnvironment {
     }
 
     @Override
-    public Peers connect(Cluster members, RaftInbox messages) {
-        return new SimPeers(world, machine, process, messages);
+    public Peers connect(Cluster members, RaftInbox messages, HistoryGuard history) {
+        return new SimPeers(world, machine, process, messages, new SimReports(world, process, chance.split()));
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.Supervisor;
+import dev.cairn.raft.LostLogException;
 import dev.cairn.simulation.device.WallClock;
 import dev.cairn.simulation.plan.DrawnLimits;
 import dev.cairn.simulation.plan.Losses;
@@ -277,7 +278,8 @@ final class SimMember {
             exit(failure);
             return;
         }
-        if (world.checked() && failure instanceof RefusedDirectoryException && volume.hasServed()) {
+        boolean isRefused = failure instanceof RefusedDirectoryException || failure instanceof LostLogException;
+        if (world.checked() && isRefused && volume.hasServed()) {
             throw new AssertionError("identity: " + this + " is refused, but has lost nothing");
         }
         scheduler.note(this + " fails: " + failure);

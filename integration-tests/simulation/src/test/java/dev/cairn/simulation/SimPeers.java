@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
@@ -18,8 +19,10 @@ final class SimPeers implements MemberEnvironment.Peers {
     private final SimProcess process;
     private final SimMember machine;
     private final OutgoingSnapshots snapshots;
+    private final SimReports reports;
 
-    SimPeers(World world, SimMember machine, SimProcess process, RaftInbox inbox) {
+    SimPeers(World world, SimMember machine, SimProcess process, RaftInbox inbox, SimReports reports) {
+        this.reports = reports;
         this.world = world;
         this.machine = machine;
         this.process = process;
@@ -34,6 +37,7 @@ final class SimPeers implements MemberEnvironment.Peers {
                 .toList();
         messages.forEach(this::checkRemembered);
         messages.forEach(process.checks::sends);
+        messages.forEach(message -> reports.introduceTo(message.to()));
         List<Message> others = new ArrayList<>(messages);
         others.removeIf(message -> {
             boolean snapshot = message.type() == MessageType.SNAP;
@@ -43,6 +47,11 @@ final class SimPeers implements MemberEnvironment.Peers {
             return snapshot;
         });
         world.network().send(machine.id(), others);
+    }
+
+    @Override
+    public void sendReport(ByteString report) {
+        reports.send(report);
     }
 
     /** A response shows that Raft has taken a message of the member that it goes to. */

@@ -7,6 +7,7 @@ import dev.cairn.member.RecoveredState;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.apply.ApplyLoop;
+import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.RaftControl;
 import dev.cairn.member.loop.RaftInbox;
@@ -146,6 +147,10 @@ final class SimProcess {
     /** Only a run with {@link Losses} has them. */
     SimHandshakes handshakes() {
         return Objects.requireNonNull(handshakes);
+    }
+
+    HistoryGuard history() {
+        return core.replication().history();
     }
 
     boolean isAlive() {

@@ -102,7 +102,7 @@ final class SimTrim {
             world.clusters().acknowledgesRemoval(member.id());
         };
         // The strict check reads the real clock, so it is off. The rules above are stricter.
-        PeerActivity peers = new SimPeers(world, leader.member(), leader, leader.inbox);
+        PeerActivity peers = leader.core.replication().peers();
         Clock clock = Clock.fixed(Instant.EPOCH, ZoneOffset.UTC);
         new Reconfiguration(leader.cluster, leader.control, leader.reads, 1, false, peers, clock, error -> {})
                 .remove(member.id(), Completion.of(removed, error -> asked = null));

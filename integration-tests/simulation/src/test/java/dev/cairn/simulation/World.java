@@ -1,6 +1,7 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.util.List;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param founders empty if the members find their cluster by themselves
  * @param losses null in a run without them
  * @param calm whether the faults have ended
- * @param mishaps whether the run is a {@link MishapRun}
+ * @param mishaps whether the run is a {@link MishapRun} or a {@link HistoryRun}
  * @param checked whether the run stays within the assumptions of Raft, so that its invariants hold
  */
 record World(
@@ -32,6 +33,35 @@ record World(
         BooleanSupplier calm,
         boolean mishaps,
         boolean checked) {
+    /** A world without clients and without faults of the network, in which members may exit for their data. */
+    static World ofMishaps(
+            SimScheduler scheduler,
+            Options options,
+            PlantedBug bug,
+            List<Member> founders,
+            Losses losses,
+            boolean checked) {
+        KeyJournal journal = new KeyJournal();
+        Clusters clusters = new Clusters(scheduler::now, journal);
+        clusters.serves(
+                MemberIdentity.clusterId(founders.stream().map(Member::id).toList()));
+        return new World(
+                scheduler,
+                new SimNetwork(scheduler, true, bug),
+                options,
+                clusters,
+                journal,
+                new LeaseLedger(scheduler, options, clusters, journal),
+                bug,
+                new Metrics(),
+                founders,
+                losses,
+                new Names(scheduler),
+                () -> true,
+                true,
+                checked);
+    }
+
     /** The machine that has this peer URL, whatever its name resolves to. */
     SimMember machineAt(String url) {
         return Objects.requireNonNull(names.owner(url));

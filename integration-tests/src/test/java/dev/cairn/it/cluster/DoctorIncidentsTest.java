@@ -3,17 +3,11 @@ package dev.cairn.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.process.Command;
-import dev.cairn.proto.etcdserverpb.Compare;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,40 +29,6 @@ class DoctorIncidentsTest {
     private static String doctor(Group group) {
         return Etcdutl.ours("doctor", "--endpoints=" + String.join(",", group.targets()))
                 .out();
-    }
-
-    /** The stores have the same revision and number of keys at first, so only their hashes differ. */
-    @Test
-    void shouldFindMembersWithDifferentValuesAndRevisions() throws IOException {
-        try (Group group = Group.found(directory, Group.real(), Group.real())) {
-            group.client(0).put("owner", "value-one", 0);
-            group.awaitEqualStores();
-            for (int member = 0; member < 2; member++) {
-                group.member(member).terminate(Group.LIMIT);
-                group.member(member).withProgram(Group.ours());
-            }
-            Path database = group.member(1).dataDirectory().resolve("member/snap/db");
-            String bytes = Files.readString(database, StandardCharsets.ISO_8859_1);
-            Files.writeString(database, bytes.replace("value-one", "value-two"), StandardCharsets.ISO_8859_1);
-            group.start(0, 1);
-            await().atMost(Group.LIMIT.multipliedBy(3))
-                    .untilAsserted(
-                            () -> assertThat(doctor(group)).contains("[different-data]", "m1: variant 2 of the keys"));
-
-            ByteString key = ByteString.copyFromUtf8("owner");
-            TxnRequest.Builder release = TxnRequest.newBuilder();
-            release.addCompareBuilder()
-                    .setKey(key)
-                    .setTarget(Compare.CompareTarget.VALUE)
-                    .setValue(ByteString.copyFromUtf8("value-one"));
-            release.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(key);
-            await().atMost(Group.LIMIT).ignoreExceptions().untilAsserted(() -> {
-                var ignored = KVGrpc.newBlockingStub(group.client(0).channel()).txn(release.build());
-                assertThat(doctor(group))
-                        .containsPattern("m0: revision \\d+ with 0 keys")
-                        .containsPattern("m1: revision \\d+ with 1 keys");
-            });
-        }
     }
 
     /** The members never have a quorum, so the doctor must also ask them before they serve. */

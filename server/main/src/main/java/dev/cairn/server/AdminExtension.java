@@ -7,8 +7,6 @@ import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.admin.diagnosis.DiagnosisText;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
 import dev.cairn.admin.diagnosis.SelfObserver;
-import dev.cairn.admin.diagnosis.SliceComparison;
-import dev.cairn.admin.diagnosis.SliceHashes;
 import dev.cairn.admin.diagnosis.Timeline;
 import dev.cairn.admin.diagnosis.Trends;
 import dev.cairn.cluster.peer.PeerLinks;
@@ -22,7 +20,6 @@ import dev.cairn.member.access.Access;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.mvcc.StoreSizes;
@@ -30,7 +27,6 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdVersion;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.Diagnosis;
-import dev.cairn.proto.cairnpb.KeySlice;
 import dev.cairn.proto.cairnpb.MemberReport;
 import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.proto.cairnpb.Sample;
@@ -121,12 +117,8 @@ final class AdminExtension implements Extension {
                 replication.status(),
                 replication.internalProposer(),
                 access);
-        diagnosis = new DiagnosisCalls(
-                local.id(),
-                access,
-                reports,
-                new SliceComparison(reports::reportOf, NanoClock.SYSTEM),
-                new LargestPrefixes(store, scans));
+        diagnosis = new DiagnosisCalls(local.id(), access, reports, new LargestPrefixes(store, scans));
+
         service = new AdminService(local, reports, recentAudit, timeline, diagnosis, pages, scans);
     }
 
@@ -215,15 +207,7 @@ final class AdminExtension implements Extension {
                                         .addAllMembership(reports.membership())
                                         .build())
                 : CompletableFuture.completedFuture(Vitals.getDefaultInstance());
-        CompletableFuture<MemberReport> report =
-                measured.thenApply(vitals -> observer.extend(report(request), vitals, request));
-        return request.hasSlice() ? report.thenApplyAsync(basis -> withHash(basis, request.getSlice()), scans) : report;
-    }
-
-    private MemberReport withHash(MemberReport basis, KeySlice slice) {
-        return SliceHashes.of(stateMachine.store(), slice)
-                .map(hash -> basis.toBuilder().setSliceHash(hash).build())
-                .orElse(basis);
+        return measured.thenApply(vitals -> observer.extend(report(request), vitals, request));
     }
 
     private MemberReport report(ReportRequest request) {

@@ -9,6 +9,7 @@ import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
@@ -118,7 +119,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
     }
 
     @Override
-    public Peers connect(Cluster cluster, RaftInbox inbox) {
+    public Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history) {
         RecoveredState state = resources.state();
         var outgoing = new OutgoingSnapshots(state.identity(), state.store(), storeWork(), inbox::snapshotLost);
         return resources.peers.connect(
@@ -132,7 +133,8 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
                         cluster::view,
                         inbox,
                         this::wakeHouse,
-                        Runnable::run));
+                        Runnable::run),
+                history);
     }
 
     @Override

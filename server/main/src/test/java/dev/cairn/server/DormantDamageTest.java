@@ -1,16 +1,13 @@
 package dev.cairn.server;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.admin.accounting.UsageReport;
-import dev.cairn.admin.diagnosis.SliceHashes;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.proto.cairnpb.KeySlice;
 import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -42,7 +39,6 @@ class DormantDamageTest {
 
     enum Job {
         HASH_CHECK,
-        SLICE_HASH,
         USAGE,
         COMPACTION,
         DEFRAGMENTATION
@@ -68,11 +64,11 @@ class DormantDamageTest {
 
     private static void run(Job job, RunningMember member) {
         MvccStore store = member.server().store();
-        KeySlice all = KeySlice.newBuilder().setMaxKeys(100).setMaxBytes(1000).build();
+
         switch (job) {
             case HASH_CHECK ->
                 assertThatThrownBy(() -> LocalHashes.of(store).at(0)).isInstanceOf(DamagedStoreException.class);
-            case SLICE_HASH -> assertThat(SliceHashes.of(store, all)).isEmpty();
+
             case USAGE ->
                 assertThatThrownBy(() -> UsageReport.of(store, UsageRequest.getDefaultInstance(), () -> false))
                         .isInstanceOf(DamagedStoreException.class);

@@ -41,6 +41,7 @@ public final class LogReplay {
         ApplyLoop loop = new ApplyLoop(
                 applier(store),
                 new AtomicLong(store.appliedState().index()),
+                entry -> {},
                 (index, term) -> {},
                 (batch, changes) -> {},
                 snapshot -> {},

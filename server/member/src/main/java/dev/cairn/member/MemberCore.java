@@ -5,6 +5,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.access.RootProposer;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.history.HistoryDuty;
 import dev.cairn.member.loop.ElectionTickAdvance;
 import dev.cairn.member.loop.LeaderChangeLog;
 import dev.cairn.member.loop.LoopLimits;
@@ -29,6 +30,7 @@ import dev.cairn.raft.RaftConfig;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.RaftRole;
 import dev.cairn.watch.WatchHub;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -65,6 +67,7 @@ public final class MemberCore {
     private final Housekeeping housekeeping;
     private final Replacements replacements;
     private final SelfPromotion promotion;
+    private final HistoryDuty history;
     private final MemberPublisher publisher;
     private final LeaderChangeLog leaderLog;
     private final Runnable onLeader;
@@ -93,12 +96,13 @@ public final class MemberCore {
         leases = new Leases(config, state.store(), users, replication, meter, environment);
         access =
                 new AccessControl(config, users, tokens, leases.lessor(), replication, memory.account(MemoryUse.USERS));
+        history = historyDuty(environment);
         // A new cluster has no version until its first leader has decided one.
         publisher = new MemberPublisher(
                 state.identity().clusterId(),
                 MemberPublisher.request(replication.memberId(), config),
                 replication.internalProposer(),
-                () -> versionDecided.thenRun(() -> published.complete(null)));
+                () -> versionDecided.thenCompose(decided -> history.verify()).thenRun(() -> published.complete(null)));
         var neighbours = new StateMachine.Neighbours(replication, leases, access, publisher);
         stateMachine = new StateMachine(config, state, appliedIndex, neighbours, meter, environment);
         housekeeping = new Housekeeping(config, replication, stateMachine, environment);
@@ -126,6 +130,18 @@ public final class MemberCore {
 
         meter.bind(replication.status(), replication.proposals(), stateMachine.quota(), access::revision);
         meter.bind(state.store(), stateMachine.watches());
+        meter.bind(replication.history());
+    }
+
+    private HistoryDuty historyDuty(MemberEnvironment environment) {
+        var parts = new HistoryDuty.Parts(
+                replication.history(),
+                replication.cluster(),
+                replication.peers(),
+                replication.status()::hasHadLeader,
+                replication.peers()::sendReport,
+                environment::wakeHouse);
+        return new HistoryDuty(parts, Duration.ofMillis(config.electionTimeoutMillis()), clock.nanos());
     }
 
     private HashComparison comparison(MemberEnvironment environment) {
@@ -171,7 +187,7 @@ public final class MemberCore {
                         replication.revocations(),
                         replication.log(),
                         stateMachine.apply(),
-                        replication.peers(),
+                        replication::send,
                         this::onRole),
                 config.heartbeatIntervalMillis(),
                 config.snapshotCatchupEntries(),
@@ -219,7 +235,7 @@ public final class MemberCore {
         publisher.start();
     }
 
-    /** Completes when the member is published and the cluster has a version: clients may be served. */
+    /** Completes when the member is published and compared, and the cluster has a version: clients may be served. */
     public CompletableFuture<Void> published() {
         return published;
     }
@@ -234,6 +250,7 @@ public final class MemberCore {
         long now = clock.nanos();
         List<Duty> duties = new ArrayList<>();
         duties.add(leases.role());
+        duties.add(history);
         duties.add(PeriodicDuties.every(TOKENS_NANOS, now, access::doWork));
         duties.add(new ElectionTickAdvance(
                 replication.inbox(),

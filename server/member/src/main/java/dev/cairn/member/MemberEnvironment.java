@@ -1,8 +1,10 @@
 package dev.cairn.member;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
+import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.loop.PeerSender;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
@@ -83,8 +85,11 @@ public interface MemberEnvironment extends Replacements.Host {
     /** Runs slow tasks: defragmenting, and waiting for the last readers of replaced stores. */
     Executor storeWork();
 
-    /** Creates the connections to the other members. Called once. */
-    Peers connect(Cluster cluster, RaftInbox inbox);
+    /**
+     * Creates the connections to the other members. Called once. The guard must get a report of each Cairn member before
+     * any of its messages.
+     */
+    Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history);
 
     /** Queries the versions of the other members. */
     VersionMonitor.MemberVersions versions();
@@ -127,5 +132,8 @@ public interface MemberEnvironment extends Replacements.Host {
 
         /** Connects to exactly the other members in this view from now on. Apply loop. */
         void connectTo(Cluster.View view);
+
+        /** Sends a {@link HistoryGuard#report} to the connected members. It may get lost. Any thread. */
+        void sendReport(ByteString report);
     }
 }

@@ -3,10 +3,13 @@ package dev.cairn.member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.MemoryRaftStorage;
+import dev.cairn.raft.StorageException;
+import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalWriter;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * The log and the store with which a member starts. Its creator closes them.
@@ -25,4 +28,16 @@ public record RecoveredState(
         MvccStore store,
         SnapStore snapshots,
         long snapshotIndex,
-        boolean alone) {}
+        boolean alone) {
+    /** The committed entries that the store lacks. Only valid before the member runs. */
+    List<Entry> committedEntries() {
+        long applied = store.appliedState().index();
+        try {
+            return hardState.commit() > applied
+                    ? raftStorage.entries(applied + 1, hardState.commit() + 1, Long.MAX_VALUE)
+                    : List.of();
+        } catch (StorageException e) {
+            throw new IllegalStateException("the log lacks committed entries after index " + applied, e);
+        }
+    }
+}

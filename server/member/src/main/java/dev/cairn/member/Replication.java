@@ -3,6 +3,8 @@ package dev.cairn.member;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.history.AppliedHistory;
+import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.loop.LogLoop;
 import dev.cairn.member.loop.LogReader;
 import dev.cairn.member.loop.LoggedEntries;
@@ -23,7 +25,11 @@ import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +45,7 @@ public final class Replication {
     private final StatusBoard status;
     private final RequestIds ids;
     private final Duration requestTimeout;
+    private final HistoryGuard history;
     private final RaftInbox inbox;
     private final LogReader logReader;
     private final LoggedEntries loggedEntries;
@@ -64,8 +71,14 @@ public final class Replication {
         status = new StatusBoard(cluster.localId(), appliedIndex, clock);
         ids = RequestIds.forStart(state.identity().memberId(), environment.wallClockMillis(), environment::randomBelow);
         LoopLimits limits = environment.limits().loops();
-        inbox = new RaftInbox(limits, environment::wakeRaft, environment::runRaft);
-        peers = environment.connect(cluster, inbox);
+        history = new HistoryGuard(
+                new AppliedHistory(state.store(), cluster, state.committedEntries()),
+                cluster,
+                state.raftStorage().lastIndex(),
+                clock,
+                environment::wakeHouse);
+        inbox = new RaftInbox(limits, environment::wakeRaft, environment::runRaft, history::incoming);
+        peers = environment.connect(cluster, inbox, history);
         logReader = new LogReader(state.wal().entries(), environment::wakeLogReader, environment::wakeRaft);
         loggedEntries =
                 new LoggedEntries(state.raftStorage(), logReader, config.snapshotCatchupEntries(), limits, clock);
@@ -128,6 +141,24 @@ public final class Replication {
 
     public MemberEnvironment.Peers peers() {
         return peers;
+    }
+
+    public HistoryGuard history() {
+        return history;
+    }
+
+    /** Sends those of the Raft loop's messages that the {@link #history} lets pass. */
+    void send(List<Message> messages) {
+        List<Message> passed = new ArrayList<>(messages.size());
+        for (Message wanted : messages) {
+            Message message = history.outgoing(wanted);
+            if (message != null) {
+                passed.add(message);
+            } else if (wanted.type() == MessageType.SNAP) {
+                inbox.snapshotLost(wanted.to());
+            }
+        }
+        peers.send(passed);
     }
 
     public Proposals proposals() {

@@ -10,9 +10,9 @@ import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.member.apply.ClusterChanges;
 import dev.cairn.member.apply.QuotaNotice;
 import dev.cairn.member.apply.StoreAdmission;
-import dev.cairn.member.corruption.AppliedMarks;
 import dev.cairn.member.defragment.CompactionWaitLimit;
 import dev.cairn.member.defragment.FileLimit;
+import dev.cairn.member.history.AppliedHistory;
 import dev.cairn.member.lease.LeaseRole;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.snapshot.ReceivedStores;
@@ -41,7 +41,6 @@ public final class StateMachine {
     private final WatchHub watches;
     private final SnapshotDuty snapshots;
     private final ApplyLoop apply;
-    private final AppliedMarks marks = new AppliedMarks();
 
     /** The other parts of the member, which entries change too, or which wait for them. */
     record Neighbours(Replication replication, Leases leases, AccessControl access, MemberPublisher publisher) {}
@@ -100,6 +99,7 @@ public final class StateMachine {
         apply = new ApplyLoop(
                 applier(config, others, meter, environment),
                 appliedIndex,
+                replication.history().own()::applying,
                 environment.onApplied(entryListener(others, environment.receivedStores())),
                 replication.inbox()::applied,
                 installation(others, meter, environment),
@@ -126,8 +126,9 @@ public final class StateMachine {
 
     private ApplyLoop.EntryListener entryListener(Neighbours others, ReceivedStores received) {
         LeaseRole leases = others.leases().role();
+        AppliedHistory history = others.replication().history().own();
         return (index, term) -> {
-            marks.add(index, store.currentRevision(), store.keys());
+            history.applied(index, term);
             snapshots.onApplied(index, term);
             received.onApplied(index);
             leases.applied(term);
@@ -170,10 +171,6 @@ public final class StateMachine {
 
     public MvccStore store() {
         return store;
-    }
-
-    public AppliedMarks marks() {
-        return marks;
     }
 
     public Alarms alarms() {

@@ -4,7 +4,6 @@ import dev.cairn.admin.diagnosis.ClientLoads;
 import dev.cairn.admin.diagnosis.Doctor;
 import dev.cairn.admin.diagnosis.EventLog;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
-import dev.cairn.admin.diagnosis.SliceComparison;
 import dev.cairn.admin.diagnosis.Texts;
 import dev.cairn.admin.diagnosis.Timeline;
 import dev.cairn.auth.Operation;
@@ -54,13 +53,11 @@ public final class DiagnosisCalls {
     private final SharedResult<List<MemberOverview>> recentSamples;
     private final SharedResult<List<MemberOverview>> allSamples;
 
-    public DiagnosisCalls(
-            long memberId, Access access, MemberReports reports, SliceComparison slices, LargestPrefixes prefixes) {
+    public DiagnosisCalls(long memberId, Access access, MemberReports reports, LargestPrefixes prefixes) {
         this.memberId = memberId;
         this.access = access;
         this.prefixes = prefixes;
-        vitals = new SharedResult<>(
-                () -> reports.ask(Doctor.REQUEST).thenCompose(slices::addTo), took -> SHARED_NANOS, NanoClock.SYSTEM);
+        vitals = new SharedResult<>(() -> reports.ask(Doctor.REQUEST), took -> SHARED_NANOS, NanoClock.SYSTEM);
         clients = shared(reports, ReportRequest.newBuilder().setClients(ClientLoads.ROWS_MAX));
         events = shared(reports, ReportRequest.newBuilder().setEvents(true));
         recentSamples = shared(reports, samplesOfLast(RECENT_MILLIS));

@@ -79,11 +79,10 @@ public final class Doctor {
             MemberOverview.Builder shown = member.toBuilder().clearConfirmedMembership();
             if (member.getReport().hasVitals()) {
                 shown.getReportBuilder()
-                        .clearSliceHash()
                         .getVitalsBuilder()
                         .clearSettings()
                         .clearMembership()
-                        .clearMarks()
+                        .clearData()
                         .clearCompactionHashes();
             }
             diagnosis.addMembers(detail == Detail.PUBLIC ? shown.clearReport() : shown);

@@ -38,9 +38,9 @@ public enum FindingKind {
                     + " directories, one at a time. If no member with the right list can lead, restore a snapshot."),
     DIFFERENT_DATA(
             "Critical: members have different revisions, keys or values at the same point of their history.",
-            Runbook.CORRUPT,
-            "Clients get different answers from them. Stop the writers, and take a snapshot of each member. Replace a"
-                    + " minority whose data is wrong. Otherwise restore all members from one and the same snapshot."),
+            Runbook.DIFFERENT_DATA,
+            "Keep the directories of all members, and decide which side has the data that you want. Replace the members of"
+                    + " the other side, or restore all members from one and the same snapshot."),
     NO_LEADER(
             "Critical: no member that responds knows a leader.",
             Runbook.LOST_QUORUM,

@@ -7,7 +7,7 @@ import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.apply.Alarms;
-import dev.cairn.member.corruption.AppliedMarks;
+import dev.cairn.member.history.PeerState;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.Roster;
 import dev.cairn.member.thread.Duty;
@@ -15,6 +15,7 @@ import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.cairnpb.MemberData;
 import dev.cairn.proto.cairnpb.MemberReport;
 import dev.cairn.proto.cairnpb.PeerLink;
 import dev.cairn.proto.cairnpb.ReportRequest;
@@ -22,6 +23,7 @@ import dev.cairn.proto.cairnpb.Tally;
 import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.proto.historypb.Position;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.metrics.Distribution;
 import dev.cairn.telemetry.metrics.Gauge;
@@ -270,11 +272,12 @@ public final class SelfObserver {
     }
 
     private void addData(Vitals.Builder vitals) {
-        for (AppliedMarks.Mark mark : core.stateMachine().marks().list()) {
-            vitals.addMarksBuilder()
-                    .setIndex(mark.index())
-                    .setRevision(mark.revision())
-                    .setKeys(mark.keys());
+        vitals.addData(
+                dataOf(replication.memberId(), replication.history().own().position()));
+        for (PeerState peer : replication.history().peers()) {
+            vitals.addData(dataOf(peer.member(), peer.position())
+                    .setDiffersIndex(peer.differenceIndex())
+                    .setForked(peer.forked()));
         }
         for (HashKv hash : store.compactionHashes()) {
             vitals.addCompactionHashesBuilder()
@@ -282,6 +285,14 @@ public final class SelfObserver {
                     .setPreviousRevision(hash.compactRevision())
                     .setHash(hash.hash());
         }
+    }
+
+    private static MemberData.Builder dataOf(long member, Position position) {
+        return MemberData.newBuilder()
+                .setMember(member)
+                .setAppliedIndex(position.getIndex())
+                .setRevision(position.getRevision())
+                .setKeys(position.getKeys());
     }
 
     private void addTroubles(Vitals.Builder vitals) {

@@ -67,8 +67,7 @@ public final class Views {
         Map<Long, MemberOverview> members = new LinkedHashMap<>();
         best.getMembersList().forEach(member -> members.put(member.getId(), member));
         findings.addAll(best.getFindingsList());
-        // Each member compares only those whom it lists, and a slice of its own, so the best view may miss a
-        // difference.
+        // Each member compares only those whom it lists, so the best view may miss a difference.
         for (FindingKind kind : List.of(FindingKind.DIFFERENT_MEMBERSHIPS, FindingKind.DIFFERENT_DATA)) {
             Stream.concat(Stream.of(best), same.stream())
                     .flatMap(view -> view.getFindingsList().stream())

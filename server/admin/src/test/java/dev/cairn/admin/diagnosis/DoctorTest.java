@@ -16,6 +16,7 @@ import dev.cairn.proto.cairnpb.Diagnosis.Detail;
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.Latency;
+import dev.cairn.proto.cairnpb.MemberData;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.MemberOverview.State;
 import dev.cairn.proto.cairnpb.MemberReport;
@@ -229,25 +230,33 @@ class DoctorTest {
         assertThat(kinds()).as("with a member that lags").containsExactly("no-leader");
     }
 
-    private void mark(int member, long index, long revision) {
-        vitals(member).addMarksBuilder().setIndex(index).setRevision(revision);
+    private MemberData.Builder data(int reporter, int member, long index, long keys) {
+        return vitals(reporter)
+                .addDataBuilder()
+                .setMember(member)
+                .setAppliedIndex(index)
+                .setRevision(index - 10)
+                .setKeys(keys);
     }
 
     @Test
-    void shouldCompareRevisionsOnlyAtTheNewestIndexThatTwoMembersShare() {
-        mark(1, 300, 290);
-        mark(2, 301, 295);
+    void shouldSayWhatEachSideHoldsAlsoIfItHasStopped() {
+        data(1, 1, 300, 40);
+        data(1, 2, 290, 35);
+        data(2, 2, 301, 41);
         assertThat(kinds()).as("writes in flight").isEmpty();
-        mark(1, 256, 246);
-        mark(2, 256, 250);
-        mark(3, 256, 246);
-        assertThat(only("different-data", Severity.CRITICAL))
-                .contains("member1, member3: revision 246", "member2: revision 250", "entry 256");
-        mark(1, 512, 500);
-        mark(3, 512, 500);
-        assertThat(kinds()).as("the member that differs also lags").containsExactly("different-data");
-        mark(2, 512, 500);
-        assertThat(kinds()).as("it has received a snapshot").isEmpty();
+
+        data(1, 3, 80, 20).setDiffersIndex(52).setForked(true);
+        data(2, 3, 80, 20).setDiffersIndex(290);
+        silence(3);
+        assertThat(diagnose(Detail.ROOT).getFindings(0).getEvidenceList())
+                .containsExactly(
+                        "member1 and member3 have different histories at entry 52, so each may hold writes that the other lacks",
+                        "member2 and member3 have different data after entry 290",
+                        "member1 has revision 290 with 40 keys after entry 300",
+                        "member3 has revision 70 with 20 keys after entry 80",
+                        "member2 has revision 291 with 41 keys after entry 301");
+        assertThat(diagnose(Detail.PUBLIC).toString()).contains("revision 70").doesNotContain("20 keys");
     }
 
     @Test
@@ -265,8 +274,8 @@ class DoctorTest {
         assertThat(kinds()).isEmpty();
         other.setPreviousRevision(20);
         assertThat(only("different-data", Severity.CRITICAL)).contains("compaction at revision 40");
-        report(1).getSliceHashBuilder().setHash(4711).setNext(ByteString.copyFromUtf8("/secret"));
-        assertThat(diagnose(Detail.USER).toString()).doesNotContain("4711", "/secret");
+
+        assertThat(diagnose(Detail.USER).toString()).doesNotContain("4711");
     }
 
     @Test
@@ -282,19 +291,6 @@ class DoctorTest {
         assertThat(DiagnosisText.of(diagnose(Detail.ROOT)))
                 .contains("[no-leader]", "likely cause: Member member2 runs")
                 .doesNotContain("Recover", "replace");
-    }
-
-    @Test
-    void shouldSayWhichMembersAgreeAndWhichWereNotCompared() {
-        report(1).getSliceHashBuilder().setRevision(50).setHash(4711);
-        report(3).getSliceHashBuilder().setRevision(50).setHash(4712);
-        assertThat(only("different-data", Severity.CRITICAL)).contains("member2: not compared");
-
-        report(2).getSliceHashBuilder().setRevision(50).setHash(4711);
-        assertThat(diagnose(Detail.ROOT).getFindings(0).getEvidenceList())
-                .containsExactly(
-                        "member1, member2: variant 1 of the keys and values at revision 50",
-                        "member3: variant 2 of the keys and values at revision 50");
     }
 
     @Test
@@ -740,6 +736,10 @@ class DoctorTest {
                 new Fault("cairnQueueNearlyFull", "full-queue", () -> vitals(2).addFullQueues("leases")),
                 new Fault(
                         "cairnMemberDamaged", "member-damaged", () -> vitals(2).setScrubDamaged(true)),
+                new Fault(
+                        "cairnMembersDiffer",
+                        "different-data",
+                        () -> data(1, 2, 80, 20).setDiffersIndex(52)),
                 new Fault("cairnScrubFailing", "member-damaged", () -> vitals(2).setScrubFailing(true)),
                 new Fault("cairnRepairStuck", "member-repairing", () -> row(2).setRepairing(true)),
                 new Fault("cairnBackupFailing", "stale-backups", () -> {

@@ -1,6 +1,8 @@
 package dev.cairn.cluster.peer;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.member.MemberEnvironment;
+import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
@@ -47,6 +49,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     private final HeartbeatWatch heartbeats;
     private final QuotaFence fence;
     private final DirectoryGuard directories;
+    private final HistoryGuard history;
     private final PeerTransport transport;
     /** The URLs of each peer in the transport. Confined to {@link #connectTo}. */
     private final Map<Long, List<String>> known = new HashMap<>();
@@ -70,7 +73,9 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             HeartbeatWatch heartbeats,
             QuotaFence fence,
             DirectoryGuard directories,
+            HistoryGuard history,
             Runnable onRemoved) {
+        this.history = history;
         this.fence = fence;
         this.directories = directories;
         this.cluster = cluster;
@@ -164,11 +169,16 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         }
     }
 
-    /** Asks the fence again, because a quota may have been set before the snapshot's content was fixed. */
+    @Override
+    public void sendReport(ByteString report) {
+        transport.sendReport(report);
+    }
+
     OutgoingSnapshots outgoingSnapshots() {
         return snapshots.outgoing();
     }
 
+    /** Asks the fence again, because a quota may have been set before the snapshot's content was fixed. */
     private void sendSnapshot(SnapshotSource snapshot) {
         long member = snapshot.message().to();
         if (fence.allowsSnapshot(member)) {
@@ -288,6 +298,16 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         @Override
         public boolean isRemoved(long id) {
             return cluster.view().removed().contains(id);
+        }
+
+        @Override
+        public ByteString historyReport() {
+            return history.report();
+        }
+
+        @Override
+        public void receiveHistory(ByteString report) {
+            history.receive(report);
         }
 
         @Override

@@ -7,6 +7,7 @@ import dev.cairn.member.Leases;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
@@ -163,7 +164,8 @@ public final class PeerLinks implements AutoCloseable {
             RaftInbox inbox,
             SnapshotExchange snapshots,
             PrefixQuotas quotas,
-            DirectoryGuard directories) {
+            DirectoryGuard directories,
+            HistoryGuard history) {
         long self = cluster.localId();
         PeerConfig peerConfig = new PeerConfig(
                 self,
@@ -184,6 +186,7 @@ public final class PeerLinks implements AutoCloseable {
                 new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal),
                 new QuotaFence(cluster, quotas),
                 directories,
+                history,
                 onRemoved);
         connections = created;
         return created;

@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Both sides of the peer path on which members of Cairn report about themselves. etcd responds with 404. */
@@ -115,17 +114,6 @@ public final class PeerReports implements MemberReports {
                         .map(this::withCertificates)
                         .toList())
                 .thenCompose(all -> request.getVitals() ? withMemberships(all) : completedFuture(all));
-    }
-
-    /** Asks one member. The report is empty if it is no member, or sends none. */
-    public CompletableFuture<MemberReport> reportOf(long id, ReportRequest request) {
-        if (id == cluster.localId()) {
-            return localReport.apply(request).toCompletableFuture().orTimeout(LIMIT.toNanos(), TimeUnit.NANOSECONDS);
-        }
-        Member member = cluster.view().member(id);
-        return member == null
-                ? completedFuture(MemberReport.getDefaultInstance())
-                : ask(member, request).thenApply(MemberOverview::getReport);
     }
 
     private CompletableFuture<List<MemberOverview>> withMemberships(List<MemberOverview> rows) {

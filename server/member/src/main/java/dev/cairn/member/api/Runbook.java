@@ -9,6 +9,7 @@ public enum Runbook {
     LOST_QUORUM,
     NOSPACE,
     CORRUPT,
+    DIFFERENT_DATA,
     FULL_DISK,
     SLOW_DISK,
     EXPIRED_CERTIFICATES,

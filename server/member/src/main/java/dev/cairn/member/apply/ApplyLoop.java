@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Applies committed entries in log order. Fed by the Raft loop; confined to its own thread. Blocks while
@@ -41,6 +42,7 @@ public final class ApplyLoop implements Duty {
     }
 
     private final Applier applier;
+    private final Consumer<Entry> beforeEntry;
     private final EntryListener onEntry;
     private final Mailbox<Message> inbox;
     private final BiConsumer<Message, List<ConfChange>> onApplied;
@@ -62,6 +64,7 @@ public final class ApplyLoop implements Duty {
 
     /**
      * @param appliedIndex holds the last entry in the store; only this loop advances it
+     * @param beforeEntry receives each entry before it is applied
      * @param onEntry receives each entry once it is applied
      * @param onApplied receives each batch once all of it is applied, with the configuration changes that the core has
      *     to apply
@@ -70,12 +73,14 @@ public final class ApplyLoop implements Duty {
     public ApplyLoop(
             Applier applier,
             AtomicLong appliedIndex,
+            Consumer<Entry> beforeEntry,
             EntryListener onEntry,
             BiConsumer<Message, List<ConfChange>> onApplied,
             Installation installation,
             Runnable wake) {
         this.installation = installation;
         this.applier = applier;
+        this.beforeEntry = beforeEntry;
         this.onEntry = onEntry;
         this.appliedIndex = appliedIndex;
         this.onApplied = onApplied;
@@ -133,6 +138,7 @@ public final class ApplyLoop implements Duty {
                 if (entry.index() <= appliedIndex.get()) {
                     continue;
                 }
+                beforeEntry.accept(entry);
                 ConfChange change = applier.apply(entry);
                 if (change != null) {
                     confChanges = confChanges.isEmpty() ? new ArrayList<>() : confChanges;

@@ -3,6 +3,7 @@ package dev.cairn.member.corruption;
 import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StoppedReplicaException;
+import dev.cairn.member.history.DivergedException;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.identity.SupersededException;
 import dev.cairn.mvcc.DamagedStoreException;
@@ -62,6 +63,9 @@ public final class Damage {
         }
         if (cause(failure, SupersededException.class) != null) {
             return Runbook.LOST_QUORUM;
+        }
+        if (cause(failure, DivergedException.class) != null) {
+            return Runbook.DIFFERENT_DATA;
         }
         if (in(failure).isPresent()) {
             return Runbook.DAMAGED_MEMBER;

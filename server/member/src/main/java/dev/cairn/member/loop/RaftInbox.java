@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +39,7 @@ public final class RaftInbox {
     private final Set<Long> snapshotsDelivered = ConcurrentHashMap.newKeySet();
     private final AtomicInteger ticksToSkip = new AtomicInteger();
     private final Runnable wake;
+    private final Function<Message, @Nullable Message> filter;
     private final Mailbox<Message> messages;
     private final Mailbox<Report> answers;
     private volatile boolean held;
@@ -45,8 +47,10 @@ public final class RaftInbox {
     /**
      * @param wake wakes the thread of the Raft loop
      * @param onAnswer used instead of {@code wake} after answers of the log and apply loops, which hold no lock
+     * @param filter returns what the Raft loop gets in place of a message of another member, or null to drop it
      */
-    public RaftInbox(LoopLimits limits, Runnable wake, Runnable onAnswer) {
+    public RaftInbox(LoopLimits limits, Runnable wake, Runnable onAnswer, Function<Message, @Nullable Message> filter) {
+        this.filter = filter;
         this.wake = wake;
         messages = new Mailbox<>(limits.messagesMax(), limits.queueBytesMax(), MessageSize::bytesOf, wake);
         answers = new Mailbox<>(Integer.MAX_VALUE, Long.MAX_VALUE, answer -> 1, onAnswer);
@@ -143,7 +147,14 @@ public final class RaftInbox {
     @Nullable
     Message nextMessage() {
         // In this order: a message that is delivered after a hold has begun must not pass an earlier check.
-        return messages.isEmpty() || held ? null : messages.poll();
+        while (!messages.isEmpty() && !held) {
+            Message next = messages.poll();
+            Message passed = next == null ? null : filter.apply(next);
+            if (passed != null) {
+                return passed;
+            }
+        }
+        return null;
     }
 
     @Nullable

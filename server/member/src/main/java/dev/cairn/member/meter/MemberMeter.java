@@ -6,6 +6,8 @@ import dev.cairn.lease.LeaseMeter;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.BackendQuota;
+import dev.cairn.member.history.HistoryGuard;
+import dev.cairn.member.history.PeerState;
 import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.ReadIndexListener;
 import dev.cairn.member.membership.MemberIdentity;
@@ -62,6 +64,14 @@ public final class MemberMeter
         metrics.server.proposalsPending.setSupplier(proposals::pending);
         metrics.server.quotaBackendBytes.set(quota.limitBytes());
         metrics.server.authRevision.setSupplier(authRevision::getAsLong);
+    }
+
+    /** Connects the gauges of the comparison with the peers with their source. */
+    public void bind(HistoryGuard history) {
+        metrics.cairn.matchingPeers.setSupplier(
+                () -> history.peers().stream().filter(PeerState::matches).count());
+        metrics.cairn.differingPeers.setSupplier(
+                () -> history.peers().stream().filter(PeerState::differs).count());
     }
 
     /** Connects the gauges of the store with their sources. */

@@ -41,8 +41,9 @@ public record RepairRecord(Step step, RepairReason reason, MemberIdentity identi
         members = List.copyOf(members);
     }
 
+    /** Whether the files are sound, and the cluster has gone on without them. */
     boolean isOutdated() {
-        return reason.cause() == RepairReason.Cause.OUTDATED;
+        return reason.cause() == RepairReason.Cause.OUTDATED || reason.cause() == RepairReason.Cause.DIVERGED;
     }
 
     /** The recorded members; none if the record is about other files than those with these IDs. */

@@ -5,6 +5,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.RemovedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.corruption.Damage;
+import dev.cairn.member.history.DivergedException;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -165,6 +166,10 @@ public final class Supervisor implements Duty {
         }
         if (Damage.byChecksum(failure).isPresent()) {
             return Fault.CHECKSUM;
+        }
+        DivergedException diverged = Damage.cause(failure, DivergedException.class);
+        if (diverged != null && !diverged.isForked()) {
+            return diverged.isOutvoted() ? Fault.OUTVOTED : Fault.DIVERGED;
         }
         boolean isNew = failure instanceof RefusedDirectoryException refused && refused.neverServed();
         return isNew ? Fault.REFUSED_AS_NEW : Fault.OTHER;

@@ -82,8 +82,14 @@ sealed interface SupervisorEvent {
         NO_DATA,
         /** The directory has never served, and a peer knows the member by another one. */
         REFUSED_AS_NEW,
-        /** The leader knows of entries that the member has acknowledged and that its log lacks. */
+        /** A peer knows of entries that the member has acknowledged and that its log lacks. */
         LOST_LOG,
+
+        /** The member has the log of the majority but other data, and nothing proves which is right. */
+        DIVERGED,
+
+        /** As {@link #DIVERGED}, but each member of the majority has reached its data by itself. */
+        OUTVOTED,
         /** The member ID is removed. */
         REMOVED,
         /**

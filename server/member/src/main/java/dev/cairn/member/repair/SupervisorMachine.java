@@ -102,7 +102,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * Rounds are a second apart. <em>Patience</em> is how long a member keeps asking before it tries its files again: 30 s
- * after a failed start, 5 s after a read of damaged data, and otherwise zero. After a crash, the process begins in
+ * after a failed start or a divergence, 5 s after a read of damaged data, and otherwise zero. After a crash, the process begins in
  * Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in {@link SelfPromotion}.
  *
  * <p>For example, the scrub finds a wrong checksum in a Serving member. The member becomes Damaged, and keeps serving
@@ -132,6 +132,8 @@ import org.jspecify.annotations.Nullable;
  * REMOVED         in Starting, Serving or Damaged                   none: an operator has removed the member
  * REMOVED, LOST_LOG  the files have served with directory IDs       OUTDATED
  * REMOVED, LOST_LOG  the store had no data at the start             NEW_AND_LEFT_BEHIND
+ * OUTVOTED                                                          DIVERGED
+ * DIVERGED        asked                                             that of the request
  * anything else, such as a full disk or a restored snapshot         none
  * </pre>
  *
@@ -282,6 +284,10 @@ final class SupervisorMachine {
         }
         Request request = request(reason, failed.directory());
 
+        if (reason.cause() == Cause.DIVERGED && state instanceof Running) {
+            // Its peers ignore it, so starting again cannot give them a quorum.
+            return stop(new Asking(request, null, nowNanos + PATIENCE_AFTER_START_NANOS, null, false));
+        }
         if (state instanceof Starting starting) {
             return stop(new Asking(request, starting.damage(), nowNanos + PATIENCE_AFTER_START_NANOS, null, false));
         }
@@ -328,6 +334,8 @@ final class SupervisorMachine {
                 yield state instanceof Unpublished ? leftBehind(directory) : null;
             }
             case LOST_LOG -> leftBehind(directory);
+            case OUTVOTED -> Cause.DIVERGED.reason();
+            case DIVERGED -> hasAsked(directory) ? directory.record().reason() : null;
             case OTHER -> null;
         };
     }

@@ -23,6 +23,7 @@ class ApplyLoopTest {
     private final ApplyLoop loop = new ApplyLoop(
             member.applier,
             new AtomicLong(2),
+            entry -> {},
             (index, term) -> events.add("applied " + index),
             (batch, changes) -> events.add("batch"),
             new ApplyLoop.Installation() {

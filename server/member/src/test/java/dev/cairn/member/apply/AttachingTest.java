@@ -89,6 +89,7 @@ class AttachingTest {
         loop = new ApplyLoop(
                 applier,
                 new AtomicLong(index),
+                entry -> {},
                 (applied, term) -> {},
                 (batch, changes) -> {},
                 snapshot -> {},

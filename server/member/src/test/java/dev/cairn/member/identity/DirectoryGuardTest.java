@@ -559,7 +559,7 @@ class DirectoryGuardTest {
 
     /** One start of a member. */
     private final class Node {
-        final RaftInbox inbox = new RaftInbox(MemberLoops.LIMITS, () -> {}, () -> {});
+        final RaftInbox inbox = new RaftInbox(MemberLoops.LIMITS, () -> {}, () -> {}, message -> message);
         final Queue<Runnable> syncs = new ArrayDeque<>();
         final DirectoryGuard guard;
         final Succession succession;

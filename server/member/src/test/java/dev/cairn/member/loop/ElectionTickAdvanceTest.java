@@ -14,7 +14,8 @@ class ElectionTickAdvanceTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final AtomicInteger skips = new AtomicInteger();
-    private final RaftInbox inbox = new RaftInbox(MemberLoops.LIMITS, skips::incrementAndGet, skips::incrementAndGet);
+    private final RaftInbox inbox =
+            new RaftInbox(MemberLoops.LIMITS, skips::incrementAndGet, skips::incrementAndGet, message -> message);
     private int peers;
 
     @Test

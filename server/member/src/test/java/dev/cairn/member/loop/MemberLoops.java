@@ -141,12 +141,18 @@ public final class MemberLoops {
                 setup.clock);
         control = new RaftControl(
                 LIMITS, settings, ids, status, setup.timeoutMillis, () -> {}, setup.wakeRaft, setup.clock);
-        inbox = new RaftInbox(LIMITS, setup.wakeRaft, setup.runRaft);
+        inbox = new RaftInbox(LIMITS, setup.wakeRaft, setup.runRaft, message -> message);
         log = new LogLoop(wal, hardState, new SnapStore(directory), inbox::durable, LIMITS, setup.wakeLog);
         Applier applier =
                 PlainApplier.of(store, lessor, new ClusterChanges(cluster, 1, control, () -> {}), proposals::settle);
         apply = new ApplyLoop(
-                applier, appliedIndex, (index, term) -> {}, inbox::applied, snapshot -> {}, setup.wakeApply);
+                applier,
+                appliedIndex,
+                entry -> {},
+                (index, term) -> {},
+                inbox::applied,
+                snapshot -> {},
+                setup.wakeApply);
         RaftLoop.Parts parts = new RaftLoop.Parts(
                 status,
                 inbox,

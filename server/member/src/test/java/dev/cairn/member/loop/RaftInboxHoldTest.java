@@ -11,7 +11,8 @@ class RaftInboxHoldTest {
     @Test
     void shouldKeepMessagesOfMembersButNotAnswersWhileHeld() {
         AtomicInteger wakes = new AtomicInteger();
-        RaftInbox inbox = new RaftInbox(MemberLoops.LIMITS, wakes::incrementAndGet, wakes::incrementAndGet);
+        RaftInbox inbox =
+                new RaftInbox(MemberLoops.LIMITS, wakes::incrementAndGet, wakes::incrementAndGet, message -> message);
         Message vote = Message.builder(MessageType.VOTE_RESP).build();
         inbox.hold();
         inbox.deliver(vote);

@@ -15,6 +15,8 @@ public final class CairnMetrics {
     public final Counter slowReadersDropped;
     public final Gauge replica;
     public final Gauge replicaLagSeconds;
+    public final Gauge matchingPeers;
+    public final Gauge differingPeers;
     public final Gauge auditSequence;
     public final Counter auditDropped;
     public final Counter auditRefusalsCounted;
@@ -34,6 +36,9 @@ public final class CairnMetrics {
         loopStalls = registry.counters("cairn_loop_stalls_total", "Times that a loop made no progress.", "loop");
         replica = registry.gauge("cairn_replica", "Whether this member is a learner that serves clients.");
         replicaLagSeconds = registry.gauge("cairn_replica_lag_seconds", "Upper bound of the lag of a replica.");
+        matchingPeers = registry.gauge("cairn_history_matching_peers", "Peers that have proved to hold the same data.");
+        differingPeers =
+                registry.gauge("cairn_history_differing_peers", "Peers whose data differs, also stopped ones.");
         lmdbPageSizeBytes = registry.gauge("cairn_lmdb_page_size_bytes", "Page size of the database.");
         lmdbPages = registry.gauge("cairn_lmdb_pages", "Pages of the database file.");
         lmdbPagesFree =

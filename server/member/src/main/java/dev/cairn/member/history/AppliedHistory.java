@@ -1,0 +1,152 @@
+package dev.cairn.member.history;
+
+import static dev.cairn.mvcc.Checksums.mix;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.historypb.Position;
+import dev.cairn.proto.historypb.TermSpans;
+import dev.cairn.raft.message.Entry;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What this member has applied: its {@link Lineage}, and the hash of its state after each of the last
+ * {@value #INDEXES_MAX} entries. The state is the store's content and the membership. The apply loop writes, and any
+ * thread reads.
+ *
+ * <p>Members compare only a few indexes a second, and a wrong lease or permission may be gone by then. So they also
+ * compare the sums of the hashes since they started. These sums differ by a constant for as long as both members agree
+ * on every entry.
+ */
+public final class AppliedHistory {
+    /** A peer that lags by more than this is compared when it has caught up. */
+    static final int INDEXES_MAX = 1 << 14;
+
+    /** The state after one entry. The fields are those of {@link Position}. */
+    record Mark(long hash, long sum, long since) {}
+
+    private final MvccStore store;
+    private final Cluster cluster;
+
+    /** A store lags its log after a crash. A fork in that part must show before a leader can overwrite it. */
+    private final TermSpans lineageAfterReplay;
+
+    private final long replayEnd;
+    private final Object lock = new Object();
+
+    @GuardedBy("lock")
+    private final Lineage lineage;
+
+    /** A ring by index. */
+    @GuardedBy("lock")
+    private final long[] sums = new long[INDEXES_MAX];
+
+    @GuardedBy("lock")
+    private final Position.Builder newest = Position.newBuilder();
+
+    // The hash of the membership changes only with the view. Confined to the apply loop.
+    private Cluster.@Nullable View hashedView;
+    private long membersHash;
+
+    /** @param committed the entries in the files that are known to be committed, and are not applied yet */
+    public AppliedHistory(MvccStore store, Cluster cluster, List<Entry> committed) {
+        this.store = store;
+        this.cluster = cluster;
+        AppliedState applied = store.appliedState();
+        lineage = new Lineage(store.lineage(), applied, stateHash());
+        store.setLineage(lineage.encode().toByteString());
+        Lineage replayed = new Lineage(store.lineage(), applied, stateHash());
+        committed.forEach(replayed::add);
+        lineageAfterReplay = replayed.encode();
+        replayEnd = applied.index() + committed.size();
+        newest.setIndex(-1).setSince(applied.index());
+        applied(applied.index(), applied.term());
+    }
+
+    /** Called before the entry is applied, so that its term becomes durable with its effects. */
+    public void applying(Entry entry) {
+        synchronized (lock) {
+            if (lineage.add(entry)) {
+                store.setLineage(lineage.encode().toByteString());
+            }
+        }
+    }
+
+    /** Called after an entry or a snapshot has been applied. */
+    public void applied(long index, long term) {
+        long hash = stateHash();
+        synchronized (lock) {
+            if (index != newest.getIndex() + 1) {
+                newest.setSince(index).setSum(0);
+            }
+            if (term > 0 && lineage.extendTo(index, term)) {
+                store.setLineage(lineage.encode().toByteString());
+            }
+            newest.setIndex(index)
+                    .setTerm(term)
+                    .setHash(hash)
+                    .setSum(newest.getSum() + hash)
+                    .setRevision(store.currentRevision())
+                    .setKeys(store.keys());
+            sums[slot(index)] = newest.getSum();
+        }
+    }
+
+    private long stateHash() {
+        Cluster.View view = cluster.view();
+        if (!view.equals(hashedView)) {
+            membersHash =
+                    view.members().stream().mapToLong(AppliedHistory::hashOf).sum();
+        }
+        hashedView = view;
+        return mix(store.stateHash(), membersHash);
+    }
+
+    /** Leaves out the name and the URLs, which may be stale in the store of a sound etcd member. */
+    private static long hashOf(Member member) {
+        return mix(member.id(), member.learner() ? 1 : 0);
+    }
+
+    private static int slot(long index) {
+        return (int) (index % INDEXES_MAX);
+    }
+
+    /** The state after the last applied entry. */
+    public Position position() {
+        synchronized (lock) {
+            return newest.build();
+        }
+    }
+
+    /** May include committed entries after the {@link #position}. */
+    TermSpans lineage() {
+        synchronized (lock) {
+            return isReplaying() ? lineageAfterReplay : lineage.encode();
+        }
+    }
+
+    /** Whether the member still applies entries that it knew to be committed when it started. */
+    boolean isReplaying() {
+        synchronized (lock) {
+            return newest.getIndex() < replayEnd;
+        }
+    }
+
+    /** Null if this process has not applied that entry, or no longer remembers it. */
+    @Nullable
+    Mark at(long index) {
+        synchronized (lock) {
+            long since = newest.getSince();
+            // The hash is the difference of two sums, so the slot before it must be valid too.
+            if (index < since || index > newest.getIndex() || index - 1 <= newest.getIndex() - INDEXES_MAX) {
+                return null;
+            }
+            long sum = sums[slot(index)];
+            return new Mark(index == since ? sum : sum - sums[slot(index - 1)], sum, since);
+        }
+    }
+}

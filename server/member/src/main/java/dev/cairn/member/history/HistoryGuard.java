@@ -1,0 +1,299 @@
+package dev.cairn.member.history;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.member.api.Runbook;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.thread.NanoClock;
+import dev.cairn.proto.historypb.HistoryReport;
+import dev.cairn.raft.LostLogException;
+import dev.cairn.raft.message.Message;
+import dev.cairn.raft.message.MessageType;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares the reports of the peers with this member's history, and decides which Raft messages may pass. Thread-safe;
+ * never blocks.
+ *
+ * <pre>
+ * what the reports prove                                                 what this member does
+ * it differs from a peer                                                 exchanges no messages with that peer
+ * it differs from a quorum of voters, which agree with each other        exits with DivergedException
+ * a voter has seen it apply entries that it now lacks                    exits with LostLogException
+ * a candidate lacks entries that a voter knows to be committed           gives that candidate no vote
+ * </pre>
+ *
+ * <p>Without such a quorum nobody exits, because nothing shows which side is right. Neither side can commit then.
+ *
+ * <p>The last row changes nothing in a sound cluster, where such a candidate cannot win. But if all volumes come from
+ * copies of slightly different ages, it lets the newest copy lead, where two older ones would begin another history.
+ * For the same reason a restarted member waits briefly for the other voters; see {@link HistoryDuty}.
+ */
+public final class HistoryGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryGuard.class);
+
+    /** See {@code ContentHash}. */
+    private static final int FORMAT = 1;
+
+    /** Bounds a report, which must fit into an HTTP header. Voters are compared even beyond this number. */
+    private static final int PEERS_MAX = 64;
+
+    /** A running peer reports at least once a second. */
+    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private final AppliedHistory own;
+    private final Cluster cluster;
+    private final long lastIndexAtStart;
+    private final NanoClock clock;
+    private final Runnable wake;
+    private final Object lock = new Object();
+
+    @GuardedBy("lock")
+    private final Map<Long, PeerHistory> peers = new TreeMap<>();
+
+    // Written under the lock, and read for each message without it.
+    private volatile Set<Long> differing = Set.of();
+    private volatile @Nullable Exception verdict;
+
+    private volatile boolean withholdsVotes;
+
+    /**
+     * @param lastIndexAtStart the end of the log in the files
+     * @param wake wakes the thread of the {@link HistoryDuty}
+     */
+    public HistoryGuard(AppliedHistory own, Cluster cluster, long lastIndexAtStart, NanoClock clock, Runnable wake) {
+        this.own = own;
+        this.cluster = cluster;
+        this.lastIndexAtStart = lastIndexAtStart;
+        this.clock = clock;
+        this.wake = wake;
+    }
+
+    /** The history that the apply loop writes. */
+    public AppliedHistory own() {
+        return own;
+    }
+
+    /** This member's current report. */
+    public ByteString report() {
+        Member self = cluster.view().member(cluster.localId());
+        HistoryReport.Builder report = HistoryReport.newBuilder()
+                .setFormat(FORMAT)
+                .setMember(cluster.localId())
+                .setVoter(self != null && !self.learner())
+                .setPosition(own.position())
+                .setLineage(own.lineage());
+        synchronized (lock) {
+            peers.values().forEach(peer -> report.addComparisons(peer.summary()));
+        }
+        return report.build().toByteString();
+    }
+
+    /** Takes a peer's {@link #report}. Call it before delivering the messages that the peer has sent after it. */
+    public void receive(ByteString encoded) {
+        HistoryReport report;
+        try {
+            report = HistoryReport.parseFrom(encoded);
+        } catch (InvalidProtocolBufferException e) {
+            LOG.debug("ignored a malformed history report", e);
+            return;
+        }
+        long id = report.getMember();
+        if (report.getFormat() != FORMAT
+                || id == cluster.localId()
+                || cluster.view().removed().contains(id)) {
+            return;
+        }
+        synchronized (lock) {
+            if (peers.size() < PEERS_MAX || peers.containsKey(id) || isKnownVoter(id)) {
+                peers.computeIfAbsent(id, key -> new PeerHistory(cluster.localId(), report))
+                        .take(report, own, clock.nanos());
+                decide();
+            }
+        }
+    }
+
+    /** Compares again, because this member may have reached the index of a report, and forgets former members. */
+    void refresh() {
+        Cluster.View view = cluster.view();
+        synchronized (lock) {
+            peers.values()
+                    .removeIf(peer ->
+                            view.removed().contains(peer.id()) || (view.member(peer.id()) == null && isSilent(peer)));
+            peers.values().forEach(peer -> peer.compare(own));
+            decide();
+        }
+    }
+
+    @GuardedBy("lock")
+    private void decide() {
+        List<PeerHistory> others =
+                peers.values().stream().filter(PeerHistory::differs).toList();
+        List<PeerHistory> found =
+                others.stream().filter(peer -> !differing.contains(peer.id())).toList();
+        differing = others.stream().map(PeerHistory::id).collect(Collectors.toUnmodifiableSet());
+        found.forEach(this::log);
+        Exception before = verdict;
+        if (before == null) {
+            Exception diverged = divergence();
+            verdict = diverged != null ? diverged : lostLog();
+        }
+        if (!found.isEmpty() || (before == null && verdict != null)) {
+            wake.run();
+        }
+    }
+
+    private void log(PeerHistory peer) {
+        LOG.atError()
+                .setMessage("ignoring a member whose data differs; see " + Runbook.DIFFERENT_DATA.link())
+                .addKeyValue("remote-peer-id", MemberIdentity.hex(peer.id()))
+                .addKeyValue("differs-at-index", peer.differenceIndex())
+                .addKeyValue("different-entries", peer.isForked())
+                .addKeyValue("remote-peer-has", DivergedException.describe(peer.position()))
+                .addKeyValue("local-member-has", DivergedException.describe(own.position()))
+                .log();
+    }
+
+    @GuardedBy("lock")
+    private @Nullable DivergedException divergence() {
+        List<PeerHistory> against = voters().filter(PeerHistory::differs).toList();
+        // An agreement from before this index says nothing: all members may have gone their own ways there.
+        long index =
+                against.stream().mapToLong(PeerHistory::differenceIndex).min().orElse(0);
+        for (PeerHistory one : against) {
+            List<PeerHistory> side = against.stream()
+                    .filter(other -> other.id() == one.id() || one.agreesWith(other, index))
+                    .toList();
+            if (side.size() >= quorum()) {
+                return new DivergedException(cluster.localId(), own.position(), side);
+            }
+        }
+        return null;
+    }
+
+    /** A member applies only entries that are durable in its log. After a fork, indexes say nothing about that. */
+    @GuardedBy("lock")
+    private @Nullable LostLogException lostLog() {
+        long held = Math.max(lastIndexAtStart, own.position().getIndex());
+        return voters().filter(peer ->
+                        !peer.isForked() && peer.viewOf(cluster.localId()).getSeenIndex() > held)
+                .findFirst()
+                .map(peer -> new LostLogException("member " + MemberIdentity.hex(cluster.localId())
+                        + " has stopped: its log ends at index " + held + ", but member "
+                        + MemberIdentity.hex(peer.id()) + " has seen it apply index "
+                        + peer.viewOf(cluster.localId()).getSeenIndex()
+                        + ". Its data directory is an older copy, or its disk has lost writes. To put back the"
+                        + " volumes of all members, stop all of them first"))
+                .orElse(null);
+    }
+
+    /** Includes members that this one does not know, because its membership may be as old as its data. */
+    @GuardedBy("lock")
+    private Stream<PeerHistory> voters() {
+        Cluster.View view = cluster.view();
+        return peers.values().stream()
+                .filter(peer -> view.knows(peer.id()) ? isKnownVoter(peer.id()) : peer.claimsToVote());
+    }
+
+    private boolean isKnownVoter(long id) {
+        Member member = cluster.view().member(id);
+        return member != null && !member.learner();
+    }
+
+    private int quorum() {
+        return cluster.view().voters().size() / 2 + 1;
+    }
+
+    private boolean isSilent(PeerHistory peer) {
+        return clock.nanos() - peer.heardNanos() > SILENCE_NANOS;
+    }
+
+    boolean mustStop() {
+        return verdict != null;
+    }
+
+    /** Why the member {@link #mustStop}, with what the members hold now. */
+    Exception failure() {
+        synchronized (lock) {
+            return Objects.requireNonNullElse(divergence(), verdict);
+        }
+    }
+
+    /** The peers with which no messages are exchanged. */
+    Set<Long> differing() {
+        return differing;
+    }
+
+    /**
+     * Whether a member that has caught up may begin to serve. A quorum must have confirmed its state, unless too few
+     * voters send reports, as beside etcd.
+     *
+     * @param waitsForReports whether to wait for voters that send reports and have not been compared yet
+     */
+    boolean mayServe(boolean waitsForReports) {
+        synchronized (lock) {
+            long same = voters().filter(PeerHistory::matches).count() + (isKnownVoter(cluster.localId()) ? 1 : 0);
+            boolean isOpen = voters().anyMatch(peer -> peer.differs() || (waitsForReports && !peer.matches()));
+            return verdict == null && (same >= quorum() || !isOpen);
+        }
+    }
+
+    /** The peers that have sent a report. */
+    public List<PeerState> peers() {
+        synchronized (lock) {
+            return peers.values().stream()
+                    .map(peer -> new PeerState(
+                            peer.id(), peer.position(), peer.matches(), peer.differenceIndex(), peer.isForked()))
+                    .toList();
+        }
+    }
+
+    /** While this is set, the member helps to elect nobody, itself included. */
+    void withholdVotes(boolean withholds) {
+        withholdsVotes = withholds;
+    }
+
+    /** What Raft may see of a received message; null if nothing. */
+    public @Nullable Message incoming(Message message) {
+        return filter(message, message.from());
+    }
+
+    /** What a peer may see of a message; null if nothing. */
+    public @Nullable Message outgoing(Message message) {
+        return filter(message, message.to());
+    }
+
+    private @Nullable Message filter(Message message, long peer) {
+        Set<Long> ignored = differing;
+        if (verdict != null || (!ignored.isEmpty() && ignored.contains(peer))) {
+            return null;
+        }
+        boolean asksForVote = message.type() == MessageType.VOTE || message.type() == MessageType.PRE_VOTE;
+        // The request still carries its term, and Raft refuses it like that of any candidate with an outdated log.
+        return asksForVote && (withholdsVotes || lacksCommittedEntries(message))
+                ? message.toBuilder().log(0, 0).build()
+                : message;
+    }
+
+    /** That voter would beat the candidate by Raft's own rule, so some voter can always win. */
+    private boolean lacksCommittedEntries(Message request) {
+        synchronized (lock) {
+            return peers.values().stream()
+                    .filter(peer -> isKnownVoter(peer.id()) && !peer.differs() && !isSilent(peer))
+                    .anyMatch(peer -> peer.isAheadOf(request.logTerm(), request.index()));
+        }
+    }
+}
