@@ -52,7 +52,7 @@ final class ExpiryWheel {
     ExpiryWheel(long nowNanos) {
         tick = nowNanos >>> TICK_SHIFT;
         for (int i = 0; i < heads.length; i++) {
-            Lease head = new Lease(Lessor.NO_LEASE, 0, 0);
+            Lease head = new Lease(Lessor.NO_LEASE, 0, Checkpoint.NONE);
             head.next = head;
             head.previous = head;
             heads[i] = head;

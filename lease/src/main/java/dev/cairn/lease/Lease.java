@@ -24,8 +24,8 @@ final class Lease {
     final long id;
     final long ttlSeconds;
 
-    /** The remaining TTL of the last checkpoint, 0 for none. Written by the apply loop. */
-    volatile long checkpointSeconds;
+    /** Written under the lessor's lock. */
+    volatile Checkpoint checkpoint;
 
     /**
      * When the lease expires; meaningless unless the member is primary. Once the lease has been found expired, this
@@ -59,21 +59,21 @@ final class Lease {
      */
     private volatile @Nullable Object keys;
 
-    Lease(long id, long ttlSeconds, long checkpointSeconds) {
+    Lease(long id, long ttlSeconds, Checkpoint checkpoint) {
         this.id = id;
         this.ttlSeconds = ttlSeconds;
-        this.checkpointSeconds = checkpointSeconds;
+        this.checkpoint = checkpoint;
     }
 
     /** The TTL in seconds that a new primary gives the lease: what the last checkpoint left, or the full TTL. */
     long secondsToLive() {
-        long checkpoint = checkpointSeconds;
-        return checkpoint > 0 ? checkpoint : ttlSeconds;
+        long seconds = checkpoint.seconds();
+        return seconds > 0 ? seconds : ttlSeconds;
     }
 
     /** Whether a new primary might give the lease less than its full TTL. */
     boolean hasCheckpoint() {
-        return checkpointOffered || checkpointSeconds > 0;
+        return checkpointOffered || checkpoint.seconds() > 0;
     }
 
     /** The time at which the lease expires or expired. */

@@ -9,23 +9,24 @@ import java.nio.ByteBuffer;
  *
  * <pre>
  *   key    8 bytes   lease id, big endian
- *   value            leasepb.Lease{ID, TTL, RemainingTTL}
+ *   value            leasepb.Lease{ID, TTL, RemainingTTL}, and the fields of a {@link Checkpoint}
  * </pre>
  *
  * <p>The attached keys are not stored here: every key-value names its lease.
  */
-final class LeaseFormat {
+public final class LeaseFormat {
     private LeaseFormat() {}
 
     static ByteString key(long id) {
         return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, id));
     }
 
-    static ByteString value(long id, long ttlSeconds, long remainingSeconds) {
+    static ByteString value(long id, long ttlSeconds, Checkpoint checkpoint) {
         return dev.cairn.proto.leasepb.Lease.newBuilder()
                 .setID(id)
                 .setTTL(ttlSeconds)
-                .setRemainingTTL(remainingSeconds)
+                .setRemainingTTL(checkpoint.remainingTtl())
+                .setUnknownFields(checkpoint.unknownFields())
                 .build()
                 .toByteString();
     }
@@ -45,6 +46,22 @@ final class LeaseFormat {
                     "lease table: key " + hex(key) + " holds lease " + Long.toHexString(row.getID()));
         }
         return row;
+    }
+
+    /**
+     * Returns a row of another database without a checkpoint that has a term. The terms of a restored cluster begin
+     * again, so the checkpoint could otherwise pass for a recent one.
+     */
+    public static byte[] imported(byte[] value) {
+        try {
+            dev.cairn.proto.leasepb.Lease row = dev.cairn.proto.leasepb.Lease.parseFrom(value);
+            return Checkpoint.of(row.getRemainingTTL(), row.getUnknownFields()).term() == Checkpoint.LASTING
+                    ? value
+                    : value(row.getID(), row.getTTL(), Checkpoint.NONE).toByteArray();
+        } catch (InvalidProtocolBufferException e) {
+            // The lessor refuses this row when it loads it, and names the cause.
+            return value;
+        }
     }
 
     private static String hex(ByteString bytes) {

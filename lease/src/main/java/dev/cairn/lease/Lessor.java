@@ -138,6 +138,9 @@ public final class Lessor implements LeaseAttachments {
     @GuardedBy("lock")
     private long extendedToNanos;
 
+    /** The term whose checkpoints count at a promotion. Written by the apply loop. */
+    private volatile long previousTerm;
+
     private BooleanSupplier leads = () -> true;
     private final LongSupplier skippedNanos;
 
@@ -202,7 +205,9 @@ public final class Lessor implements LeaseAttachments {
         tables.forEach(Table.LEASE, (key, value) -> {
             dev.cairn.proto.leasepb.Lease row = LeaseFormat.parse(key, value);
             long ttl = Math.max(row.getTTL(), options.minTtlSeconds());
-            leases.put(row.getID(), new Lease(row.getID(), ttl, Math.max(0, row.getRemainingTTL())));
+            leases.put(
+                    row.getID(),
+                    new Lease(row.getID(), ttl, Checkpoint.of(row.getRemainingTTL(), row.getUnknownFields())));
         });
     }
 
@@ -229,8 +234,8 @@ public final class Lessor implements LeaseAttachments {
         if (leases.containsKey(id)) {
             throw new LeaseException(LeaseException.Reason.LEASE_EXISTS);
         }
-        Lease lease = new Lease(id, Math.max(ttlSeconds, options.minTtlSeconds()), 0);
-        tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, ttlSeconds, 0));
+        Lease lease = new Lease(id, Math.max(ttlSeconds, options.minTtlSeconds()), Checkpoint.NONE);
+        tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, ttlSeconds, Checkpoint.NONE));
         synchronized (lock) {
             ExpiryWheel wheel = this.wheel;
             if (wheel != null) {
@@ -280,20 +285,25 @@ public final class Lessor implements LeaseAttachments {
         return keys;
     }
 
-    /** Persists the remaining TTL of a lease; 0 restores the full TTL. No effect if the lease does not exist. */
-    public void checkpoint(long id, long remainingTtlSeconds, long nowNanos) {
+    /** Called when the first entry of a term is applied, with the term of the entry before it. */
+    public void setPreviousTerm(long term) {
+        previousTerm = term;
+    }
+
+    /** Persists or clears the checkpoint of a lease. No effect if the lease does not exist. */
+    public void checkpoint(long id, Checkpoint checkpoint, long nowNanos) {
         Lease lease = leases.get(id);
         if (lease == null) {
             return;
         }
-        lease.checkpointSeconds = Math.max(0, remainingTtlSeconds);
         // The TTL in memory may be raised to this member's minimum, so the row keeps its own.
         ByteString key = LeaseFormat.key(id);
         long ttlSeconds = LeaseFormat.parse(key, Objects.requireNonNull(tables.get(Table.LEASE, key)))
                 .getTTL();
-        tables.put(Table.LEASE, key, LeaseFormat.value(id, ttlSeconds, lease.checkpointSeconds));
+        tables.put(Table.LEASE, key, LeaseFormat.value(id, ttlSeconds, checkpoint));
         synchronized (lock) {
-            lease.checkpointOffered &= lease.checkpointSeconds > 0;
+            lease.checkpoint = checkpoint;
+            lease.checkpointOffered &= checkpoint.seconds() > 0;
             ExpiryWheel wheel = this.wheel;
             if (wheel != null && !lease.isExpired(elapsed(nowNanos))) {
                 planCheckpoint(lease, elapsed(nowNanos));
@@ -373,6 +383,12 @@ public final class Lessor implements LeaseAttachments {
             extendedToNanos = saturatedAdd(now, extendNanos);
             // All leases move to the new wheel from that of the previous term, if there is one.
             ExpiryWheel fresh = new ExpiryWheel(now);
+            for (Lease lease : leases.values()) {
+                long term = lease.checkpoint.term();
+                if (term != Checkpoint.LASTING && term != previousTerm) {
+                    lease.checkpoint = Checkpoint.NONE;
+                }
+            }
             Spread spread = leases.size() < limits.spreadFromLeases() ? null : Spread.of(leases.values());
             for (Lease lease : leases.values()) {
                 long seconds = lease.secondsToLive();
@@ -381,6 +397,10 @@ public final class Lessor implements LeaseAttachments {
                 lease.spread = delay > 0;
                 lease.checkpointOffered = false;
                 planCheckpoint(lease, now);
+                if (lease.checkpoint.term() != Checkpoint.LASTING && options.checkpointIntervalSeconds() > 0) {
+                    // The next leader accepts only the checkpoints of this term.
+                    lease.checkpointAtNanos = now;
+                }
                 file(fresh, lease);
             }
             wheel = fresh;

@@ -30,7 +30,7 @@ class ExpiryWheelTest {
     void shouldReturnALeaseAtItsTickAndNotBefore(long tick) {
         for (long start : new long[] {0, 1, 62, 63, 64, 4095, 123_456_789}) {
             ExpiryWheel wheel = new ExpiryWheel(start << SHIFT);
-            Lease lease = new Lease(1, 1, 0);
+            Lease lease = new Lease(1, 1, Checkpoint.NONE);
             long due = Math.min(start + tick, 1L << 35);
             wheel.file(lease, due);
             assertThat(drain(wheel, due - 1, due))
@@ -49,7 +49,7 @@ class ExpiryWheelTest {
     @Test
     void shouldReturnOverdueLeasesAtOnce() {
         ExpiryWheel wheel = new ExpiryWheel(100L << SHIFT);
-        Lease lease = new Lease(1, 1, 0);
+        Lease lease = new Lease(1, 1, Checkpoint.NONE);
         wheel.file(lease, 3);
         assertThat(wheel.poll(100L << SHIFT)).isSameAs(lease);
         assertThat(wheel.poll(100L << SHIFT)).isNull();
@@ -67,7 +67,7 @@ class ExpiryWheelTest {
             Map<Lease, Long> model = new HashMap<>();
             List<Lease> all = new ArrayList<>();
             for (int i = 0; i < 40; i++) {
-                all.add(new Lease(i + 1, 1, 0));
+                all.add(new Lease(i + 1, 1, Checkpoint.NONE));
             }
             for (int step = 0; step < 400; step++) {
                 Lease lease = all.get(random.nextInt(all.size()));

@@ -118,7 +118,7 @@ class LessorModelTest {
                 case 10 -> {
                     if (lease != null) {
                         lease.remaining = random.nextInt(3) * 5L;
-                        lessor.checkpoint(id, lease.remaining, now);
+                        lessor.checkpoint(id, Checkpoint.lasting(lease.remaining), now);
                     }
                 }
                 case 11 -> {

@@ -103,7 +103,7 @@ class LessorTest {
                         "0000000000001234 08b424103c",
                         "0000000000001235 08b5241080b4c4c321",
                         "fffffffffffffffb 08fbffffffffffffffff011002");
-        lessor.checkpoint(0x1234, 7, at(0));
+        lessor.checkpoint(0x1234, Checkpoint.lasting(7), at(0));
         lessor.revoke(0x1235);
         assertThat(rows())
                 .containsExactly("0000000000001234 08b424103c1807", "fffffffffffffffb 08fbffffffffffffffff011002");
@@ -431,7 +431,7 @@ class LessorTest {
     void shouldLoadLeasesOfTheTable() throws LeaseException {
         lessor.grant(1, 60, at(0));
         lessor.grant(2, 600, at(0));
-        lessor.checkpoint(2, 100, at(0));
+        lessor.checkpoint(2, Checkpoint.lasting(100), at(0));
         lessor.grant(3, 600, at(0));
         lessor.revoke(3);
         lessor.attach(1, LeasedKey.of(key("stale")));
@@ -487,7 +487,7 @@ class LessorTest {
 
     @Test
     void shouldRefuseDamagedTable() {
-        tables.put(Table.LEASE, LeaseFormat.key(1), LeaseFormat.value(2, 60, 0));
+        tables.put(Table.LEASE, LeaseFormat.key(1), LeaseFormat.value(2, 60, Checkpoint.NONE));
         assertThatThrownBy(lessor::restore)
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("0000000000000001");
@@ -548,22 +548,22 @@ class LessorTest {
         run(lessor, 302, 604);
         assertThat(sink.checkpoints).hasSize(2);
         assertThat(sink.checkpoints.get(1).remainingSeconds()).isBetween(396L, 400L);
-        lessor.checkpoint(1, 398, at(604));
+        lessor.checkpoint(1, Checkpoint.lasting(398), at(604));
         // A keep-alive must first clear the checkpoint.
         assertThat(lessor.renew(1, at(605)).state()).isEqualTo(Renewal.State.CHECKPOINTED);
-        lessor.checkpoint(1, 0, at(605));
+        lessor.checkpoint(1, Checkpoint.lasting(0), at(605));
         assertThat(lessor.renew(1, at(605)).state()).isEqualTo(Renewal.State.RENEWED);
         assertThat(lessor.timeToLive(1, at(605)).remainingSeconds()).isEqualTo(1000);
         sink.checkpoints.clear();
         run(lessor, 605, 907);
         assertThat(sink.checkpoints).hasSize(1);
-        lessor.checkpoint(1, 698, at(907));
+        lessor.checkpoint(1, Checkpoint.lasting(698), at(907));
 
         // The next primary continues from the checkpoint.
         lessor.promote(at(1000), 0);
         assertThat(lessor.timeToLive(1, at(1000))).isEqualTo(new TimeToLive(698, 1000));
         // A remaining TTL within the interval gets no further checkpoint.
-        lessor.checkpoint(1, 200, at(1500));
+        lessor.checkpoint(1, Checkpoint.lasting(200), at(1500));
         sink.checkpoints.clear();
         run(lessor, 1500, 1697);
         assertThat(sink.checkpoints).isEmpty();
@@ -577,7 +577,7 @@ class LessorTest {
         lessor.grant(1, 1000, at(0));
         run(lessor, 0, 900);
         assertThat(sink.checkpoints).isEmpty();
-        lessor.checkpoint(77, 100, at(900));
+        lessor.checkpoint(77, Checkpoint.lasting(100), at(900));
         assertThat(lessor.exists(77)).isFalse();
     }
 
@@ -606,10 +606,10 @@ class LessorTest {
         assertThat(sink.checkpoints).containsExactly(new RecordingSink.Checkpoint(1, 899));
 
         // A short remaining TTL needs no further checkpoint; one that is cleared does.
-        lessor.checkpoint(1, 50, at(101));
+        lessor.checkpoint(1, Checkpoint.lasting(50), at(101));
         lessor.doWork(at(300));
         assertThat(sink.checkpoints).hasSize(1);
-        lessor.checkpoint(1, 0, at(300));
+        lessor.checkpoint(1, Checkpoint.lasting(0), at(300));
         lessor.doWork(at(401) + 1);
         assertThat(sink.checkpoints).endsWith(new RecordingSink.Checkpoint(1, 599));
     }

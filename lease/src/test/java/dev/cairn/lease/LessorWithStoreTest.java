@@ -151,7 +151,7 @@ class LessorWithStoreTest {
 
     @Test
     void shouldHoldOnlyTheFirstKeysAndThoseOfLongValues() {
-        Lease lease = new Lease(1, 60, 0);
+        Lease lease = new Lease(1, 60, Checkpoint.NONE);
         for (int i = 0; i < KEYS; i++) {
             lease.attach(new LeasedKey(key(i), new Revision(2 + i, 0), i == 100 ? 5000 : 700), LeaseLimits.DEFAULT);
         }

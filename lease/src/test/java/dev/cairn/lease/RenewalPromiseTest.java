@@ -55,14 +55,14 @@ class RenewalPromiseTest {
         assertThat(sink.checkpoints).hasSize(1);
 
         assertThat(lessor.renew(LEASE, at(INTERVAL + 2)).state()).isEqualTo(Renewal.State.CHECKPOINTED);
-        lessor.checkpoint(LEASE, 0, at(INTERVAL + 2));
+        lessor.checkpoint(LEASE, Checkpoint.lasting(0), at(INTERVAL + 2));
         assertThat(lessor.renew(LEASE, at(INTERVAL + 2)).state()).isEqualTo(Renewal.State.RENEWED);
     }
 
     @Test
     void shouldClearTheCheckpointOfAnotherLeaderWithoutMakingCheckpoints() throws LeaseException {
         Lessor lessor = lessor(0, 1);
-        lessor.checkpoint(LEASE, 5, at(0));
+        lessor.checkpoint(LEASE, Checkpoint.lasting(5), at(0));
         lessor.promote(at(0), 0);
 
         assertThat(lessor.renew(LEASE, at(1)).state()).isEqualTo(Renewal.State.CHECKPOINTED);

@@ -54,6 +54,7 @@ final class LeaseScenario {
         house = new DutyThread(schedule.threads, "house", Explorer::report);
         expiry = new LeaseExpiry(
                 LeaseLimits.DEFAULT,
+                /* checkpointsLast= */ false,
                 (request, completion) -> apply.execute(() -> revoke(request, completion)),
                 () -> true,
                 this::promotedTerm,
@@ -61,7 +62,7 @@ final class LeaseScenario {
                 () -> nowNanos,
                 lease -> {});
         lessor = new Lessor(store, new LessorOptions(1, 0), expiry, 0);
-        role = new LeaseRole(lessor, ELECTION_NANOS, house::wake, () -> nowNanos);
+        role = new LeaseRole(lessor, 0, ELECTION_NANOS, house::wake, () -> nowNanos);
     }
 
     void run() throws InterruptedException {

@@ -94,7 +94,7 @@ enum PlantedRace {
             "has expired",
             new Edit(
                     "lease/src/main/java/dev/cairn/lease/Lessor.java",
-                    "tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, lease.ttlSeconds, 0));",
+                    "tables.put(Table.LEASE, LeaseFormat.key(id), LeaseFormat.value(id, ttlSeconds, Checkpoint.NONE));",
                     "leases.put(id, lease);")),
     /** The writer accepts new work only after it has looked at the queue. */
     RECORD_LEFT_BEHIND(

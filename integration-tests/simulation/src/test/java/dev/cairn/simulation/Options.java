@@ -68,8 +68,11 @@ record Options(
                 "--max-wals=2",
                 "--max-learners=2",
                 "--quota-backend-bytes=" + extraLoad.quotaBytes(),
-                "--feature-gates=LeaseCheckpoint=" + checkpoints,
                 "--watch-progress-notify-interval=5s"));
+        // Runs with five members write etcd's kind of checkpoints, and the others the default kind.
+        if (!checkpoints || members == 5) {
+            flags.add("--feature-gates=LeaseCheckpoint=" + checkpoints);
+        }
         flags.addAll(more);
         Outcome outcome = CommandLine.read(flags, Map.of());
         if (outcome instanceof Outcome.Start start) {

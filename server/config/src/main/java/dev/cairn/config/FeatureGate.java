@@ -14,7 +14,7 @@ public enum FeatureGate {
             "LeaseCheckpoint",
             Stage.ALPHA,
             false,
-            "The leader records the remaining time of long leases, so that a new leader does not reset it."),
+            "The leader records the remaining time of long leases unless this is set to false. If true, etcd members use those records too, and all of them need this gate."),
     LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", Stage.ALPHA, false, "No effect: LeaseCheckpoint implies it."),
     PRIORITY_REQUEST(
             "PriorityRequest",

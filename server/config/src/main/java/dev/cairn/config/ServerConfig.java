@@ -257,6 +257,11 @@ public final class ServerConfig {
         return Validation.gate(values, gate);
     }
 
+    /** Whether the settings name this gate, and set it to false. */
+    public boolean isSwitchedOff(FeatureGate gate) {
+        return Boolean.FALSE.equals(values.get(Options.FEATURE_GATES).get(gate.gateName()));
+    }
+
     /** Whether all gates of a stage are switched on together. */
     public boolean isEnabled(FeatureGate.Stage stage) {
         return Boolean.TRUE.equals(values.get(Options.FEATURE_GATES).get(stage.all()));

@@ -38,6 +38,7 @@ public final class Leases {
         RootProposer proposer = new RootProposer(replication.internalProposer(), users);
         LeaseExpiry expiry = new LeaseExpiry(
                 limits,
+                config.isEnabled(FeatureGate.LEASE_CHECKPOINT),
                 proposer,
                 () -> replication.status().isConfirmedWithin(electionNanos),
                 this::promotedTerm,
@@ -49,7 +50,7 @@ public final class Leases {
                 });
         lessor = new Lessor(store, options(config, limits), expiry, meter, environment::skippedNanos, clock.nanos());
         lessor.restore();
-        role = new LeaseRole(lessor, electionNanos, environment::wakeHouse, clock);
+        role = new LeaseRole(lessor, store.appliedState().term(), electionNanos, environment::wakeHouse, clock);
         store.setLeases(lessor);
         memory = new LeaseMemory(lessor, store.memory().account(MemoryUse.LEASES));
         renewals = new LeaseRenewals(
@@ -69,9 +70,9 @@ public final class Leases {
 
     private static LessorOptions options(ServerConfig config, LeaseLimits limits) {
         LessorOptions options = options(config).withLimits(limits);
-        return config.isEnabled(FeatureGate.LEASE_CHECKPOINT)
-                ? options.withCheckpointInterval(limits.checkpointIntervalSeconds())
-                : options;
+        return config.isSwitchedOff(FeatureGate.LEASE_CHECKPOINT)
+                ? options
+                : options.withCheckpointInterval(limits.checkpointIntervalSeconds());
     }
 
     private long promotedTerm() {

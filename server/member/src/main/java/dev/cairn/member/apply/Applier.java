@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthException;
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.lease.Checkpoint;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.api.Completion;
@@ -266,7 +267,10 @@ public final class Applier {
         }
         if (request.hasLeaseCheckpoint()) {
             for (LeaseCheckpoint checkpoint : request.getLeaseCheckpoint().getCheckpointsList()) {
-                lessor.checkpoint(checkpoint.getID(), checkpoint.getRemainingTTL(), clock.nanos());
+                lessor.checkpoint(
+                        checkpoint.getID(),
+                        Checkpoint.of(checkpoint.getRemainingTTL(), checkpoint.getUnknownFields()),
+                        clock.nanos());
             }
             return LeaseCheckpointResponse.newBuilder().setHeader(header()).build();
         }

@@ -2,6 +2,7 @@ package dev.cairn.member.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.MessageLite;
+import dev.cairn.lease.Checkpoint;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.LeaseLimits;
 import dev.cairn.member.api.Completion;
@@ -39,6 +40,7 @@ public final class LeaseExpiry implements ExpirySink {
     private static final long PAUSE_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final LeaseLimits limits;
+    private final boolean checkpointsLast;
     private final Proposer proposer;
     private final BooleanSupplier hasQuorum;
     private final LongSupplier promotedTerm;
@@ -49,6 +51,7 @@ public final class LeaseExpiry implements ExpirySink {
     private final Consumer<Revocation> onRevoked;
 
     /**
+     * @param checkpointsLast whether to write etcd's kind of {@link Checkpoint}
      * @param hasQuorum whether a quorum has confirmed this member as leader lately
      * @param promotedTerm see {@link LeaseRole#promotedTerm}
      * @param wake wakes the thread that scans for expired leases
@@ -56,6 +59,7 @@ public final class LeaseExpiry implements ExpirySink {
      */
     public LeaseExpiry(
             LeaseLimits limits,
+            boolean checkpointsLast,
             Proposer proposer,
             BooleanSupplier hasQuorum,
             LongSupplier promotedTerm,
@@ -63,6 +67,7 @@ public final class LeaseExpiry implements ExpirySink {
             NanoClock clock,
             Consumer<Revocation> onRevoked) {
         this.limits = limits;
+        this.checkpointsLast = checkpointsLast;
         this.clock = clock;
         this.onRevoked = onRevoked;
         this.proposer = proposer;
@@ -102,9 +107,12 @@ public final class LeaseExpiry implements ExpirySink {
             return false;
         }
         checkpoints.incrementAndGet();
+        Checkpoint value =
+                new Checkpoint(remainingTtlSeconds, checkpointsLast ? Checkpoint.LASTING : promotedTerm.getAsLong());
         LeaseCheckpoint checkpoint = LeaseCheckpoint.newBuilder()
                 .setID(lease)
-                .setRemainingTTL(remainingTtlSeconds)
+                .setRemainingTTL(value.remainingTtl())
+                .setUnknownFields(value.unknownFields())
                 .build();
         propose(
                 InternalRaftRequest.newBuilder()

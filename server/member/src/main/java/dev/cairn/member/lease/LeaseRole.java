@@ -23,18 +23,20 @@ public final class LeaseRole implements Duty {
     /** The term in which this member leads, or {@link #NO_TERM}. Written by the Raft loop. */
     private volatile long leadingTerm = NO_TERM;
     /** The newest term of an applied entry. Written by the apply loop. */
-    private volatile long appliedTerm = NO_TERM;
+    private volatile long appliedTerm;
 
     /** The term for which the lessor is promoted. Written by the housekeeping thread. */
     private volatile long promotedTerm = NO_TERM;
 
     /**
+     * @param appliedTerm the term of the last entry in the store
      * @param extendNanos the election timeout, by which leases are extended when this member becomes the leader
      * @param wake wakes the housekeeping thread
      */
-    public LeaseRole(Lessor lessor, long extendNanos, Runnable wake, NanoClock clock) {
+    public LeaseRole(Lessor lessor, long appliedTerm, long extendNanos, Runnable wake, NanoClock clock) {
         this.clock = clock;
         this.lessor = lessor;
+        this.appliedTerm = appliedTerm;
         this.extendNanos = extendNanos;
         this.wake = wake;
         lessor.setRoleSource(this::leads);
@@ -69,6 +71,7 @@ public final class LeaseRole implements Duty {
     /** An entry of this term has been applied. Apply loop. */
     public void applied(long term) {
         if (term != appliedTerm) {
+            lessor.setPreviousTerm(appliedTerm);
             appliedTerm = term;
             wake.run();
         }

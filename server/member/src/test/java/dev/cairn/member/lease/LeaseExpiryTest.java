@@ -23,6 +23,7 @@ class LeaseExpiryTest {
     private final Deque<Completion<MessageLite>> proposed = new ArrayDeque<>();
     private final LeaseExpiry expiry = new LeaseExpiry(
             LeaseLimits.DEFAULT,
+            /* checkpointsLast= */ false,
             this::propose,
             () -> this.hasQuorum,
             () -> this.term,

@@ -21,7 +21,7 @@ class LeaseRoleTest {
             new Lessor(new MemoryTables(), LessorOptions.forElection(10, 100), ExpirySink.NONE, 0);
     private int wakes;
     private long now;
-    private final LeaseRole role = new LeaseRole(lessor, ELECTION_TIMEOUT, () -> this.wakes++, () -> this.now);
+    private final LeaseRole role = new LeaseRole(lessor, 0, ELECTION_TIMEOUT, () -> this.wakes++, () -> this.now);
 
     @BeforeEach
     void grant() throws Exception {

@@ -8,6 +8,7 @@ import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.files.DiskReserve;
+import dev.cairn.lease.LeaseFormat;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.mvcc.AppliedState;
@@ -114,6 +115,8 @@ public final class DatabaseImport {
             BoltBucket bucket = file.root().bucket(table.bucket());
             if (table == Table.CLUSTER && hasEtcdApplied(term)) {
                 importWithSuspendedQuotas(bucket);
+            } else if (table == Table.LEASE) {
+                each(bucket, (key, value) -> loader.pair(table, key, LeaseFormat.imported(value)));
             } else if (table != Table.MEMBERS && table != Table.MEMBERS_REMOVED) {
                 each(bucket, (key, value) -> loader.pair(table, key, value));
             }

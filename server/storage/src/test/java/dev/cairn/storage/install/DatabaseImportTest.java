@@ -8,11 +8,14 @@ import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltFormat;
 import dev.cairn.bbolt.BoltPlan;
 import dev.cairn.bbolt.BoltWriter;
+import dev.cairn.lease.Checkpoint;
 import dev.cairn.mvcc.LeaseAttachments;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.leasepb.Lease;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
@@ -23,7 +26,9 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,6 +65,26 @@ class DatabaseImportTest {
                     .isEqualTo(1);
         }
         assertThat(DatabaseSummary.read(database).appliedIndex()).isEqualTo(40);
+    }
+
+    @Test
+    void shouldKeepOnlyEtcdsKindOfLeaseCheckpoints() throws Exception {
+        Lease lasting =
+                Lease.newBuilder().setID(1).setTTL(900).setRemainingTTL(600).build();
+        Lease plain = Lease.newBuilder().setID(2).setTTL(900).build();
+        Lease ofTerm = plain.toBuilder()
+                .setUnknownFields(new Checkpoint(600, 3).unknownFields())
+                .build();
+        Path database = Databases.member(40, 1)
+                .put("lease", Databases.number(1), lasting.toByteArray())
+                .put("lease", Databases.number(2), ofTerm.toByteArray())
+                .write(directory.resolve("db"));
+        DatabaseImport.run(database, store());
+        try (MvccStore store = MvccStore.open(store())) {
+            List<ByteString> rows = new ArrayList<>();
+            store.forEach(Table.LEASE, (key, value) -> rows.add(value));
+            assertThat(rows).containsExactly(lasting.toByteString(), plain.toByteString());
+        }
     }
 
     @Test
