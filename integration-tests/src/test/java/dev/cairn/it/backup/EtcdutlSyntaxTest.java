@@ -101,7 +101,13 @@ class EtcdutlSyntaxTest {
         }
         Files.copy(directory.resolve("saved.db"), Files.createDirectories(work).resolve("snapshot.db"));
         if (String.join(" ", line).contains("work/stopped")) {
-            tool.apply(new String[] {"snapshot", "restore", path("work/snapshot.db"), "--data-dir", path("work/stopped")
+            tool.apply(new String[] {
+                        "snapshot",
+                        "restore",
+                        path("work/snapshot.db"),
+                        "--data-dir",
+                        path("work/stopped"),
+                        "--bump-revision=0"
                     })
                     .success();
         }
@@ -194,6 +200,9 @@ class EtcdutlSyntaxTest {
         if (random.nextBoolean()) {
             flags.add(flag("--bump-revision", pick("1", "0x10", "010", "1_000")));
             flags.add(List.of("--mark-compacted" + pick("", "=t", "=TRUE")));
+        } else {
+            // This is the default of etcd's tool only.
+            flags.add(flag("--bump-revision", "0"));
         }
     }
 

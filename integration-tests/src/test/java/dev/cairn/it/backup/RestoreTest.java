@@ -93,6 +93,8 @@ class RestoreTest {
                 "--name=default",
                 "--initial-cluster=default=" + server.peerUrl(),
                 "--initial-cluster-token=restored",
+                // This is the default of etcd's tool only. A later flag overrides it.
+                "--bump-revision=0",
                 "--initial-advertise-peer-urls=" + server.peerUrl()));
         flags.addAll(List.of(more));
         return flags;

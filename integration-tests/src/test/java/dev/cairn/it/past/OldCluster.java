@@ -270,6 +270,10 @@ final class OldCluster implements AutoCloseable {
             List<String> command =
                     new ArrayList<>(List.of(tool.tool().toString(), "snapshot", "restore", snapshot.toString()));
             command.addAll(identity(node));
+            if (tool == Release.CAIRN) {
+                // A past is compared with its revisions, which etcd's tools keep by default.
+                command.add("--bump-revision=0");
+            }
             Command.run(command, Calls.LIMIT).success();
         }
         start(nodes);

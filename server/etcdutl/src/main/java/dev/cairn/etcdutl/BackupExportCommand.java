@@ -128,7 +128,8 @@ final class BackupExportCommand implements Callable<Integer> {
         } else {
             out.println("wrote " + file + " with revision " + plan.revision() + " of " + plan.time() + ", from "
                     + source.found().fullBackup());
-            out.println("A cluster that is restored from it begins at revision " + source.startRevision() + ".");
+            out.println(
+                    "A cluster that is restored from it begins at revision " + source.startRevision() + " or above.");
         }
     }
 }

@@ -2,29 +2,36 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.NewestRevision;
-import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.TableSource;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 
-/** A snapshot that is restored above its own revisions and that of the date. Used once, by one thread. */
+/** A snapshot that is restored above its own revisions. Used once, by one thread. */
 final class RaisedSnapshot implements RestoredDirectory.Source {
+    /** Chooses the revision at which the new cluster begins. */
+    @FunctionalInterface
+    interface Start {
+        long above(long newest) throws IOException;
+    }
+
     private final RestoredDirectory.Source snapshot;
+    private final Start start;
     private long revision;
     private long startRevision;
 
-    /** @param lowest the lowest revision at which the new cluster may begin */
-    RaisedSnapshot(RestoredDirectory.Source snapshot, long lowest) {
+    RaisedSnapshot(RestoredDirectory.Source snapshot, Start start) {
         this.snapshot = snapshot;
-        this.startRevision = lowest;
+        this.start = start;
     }
 
     @Override
     public TableSource open(Path scratch) throws IOException {
         TableSource content = snapshot.open(scratch);
         revision = NewestRevision.of(content).revision();
-        startRevision = Math.max(startRevision, RevisionBump.ofUndated(revision, Instant.now()));
+        startRevision = start.above(revision);
+        if (startRevision <= revision) {
+            throw new IOException("the first revision must be above " + revision + ", the newest of the snapshot");
+        }
         return content;
     }
 

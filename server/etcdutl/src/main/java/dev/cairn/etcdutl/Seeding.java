@@ -15,6 +15,7 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.storage.directory.Link;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -69,7 +70,10 @@ final class Seeding {
             throws IOException, ConfigException, StartException, InterruptedException {
         RaisedSnapshot snapshot;
         try (ProgressLine progress = new ProgressLine(err)) {
-            snapshot = new RaisedSnapshot(place.snapshot(/* skipHashCheck= */ false, progress), aboveOwnBackups());
+            long lowest = aboveOwnBackups();
+            snapshot = new RaisedSnapshot(
+                    place.snapshot(/* skipHashCheck= */ false, progress),
+                    newest -> Math.max(lowest, RevisionBump.ofUndated(newest, Instant.now())));
             if (!destination.fill(snapshot, cluster, progress)) {
                 return false;
             }

@@ -34,9 +34,10 @@ import picocli.CommandLine.Parameters;
         description = {
             "Restores a snapshot to the data directory of a member of a new cluster, for Cairn or etcd.",
             "Restore the same snapshot for every member, each with its own name and URLs.",
+            "The new cluster begins far above the restored revision, and without its history, so that clients read",
+            "again. --bump-revision=0 keeps both, as etcd does.",
             "If FILE is the --backup-dir or the --backup-url of a server, it restores a point in time, by default the",
-            "latest. Without --bump-revision and --mark-compacted, the new cluster then begins above all revisions of",
-            "the backups, and without their history. For several members, 'etcdutl backup export' is simpler."
+            "latest. For several members, 'etcdutl backup export' is simpler."
         },
         mixinStandardHelpOptions = true)
 final class SnapshotRestoreCommand implements Callable<Integer> {
@@ -88,8 +89,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     @Option(
             names = "--bump-revision",
             converter = CobraSyntax.Unsigned.class,
-            description = "How much to increase the latest revision after restore.",
-            defaultValue = "0")
+            description = "How much to increase the latest revision after restore, in place of the default rule.")
     private long bumpRevision;
 
     @Option(
@@ -104,8 +104,8 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             names = "--first-revision",
             paramLabel = "N",
             description = {
-                "For a point in time: the revision at which the new cluster begins, the same for all members.",
-                "By default it follows from the backups and the date."
+                "The revision at which the new cluster begins, the same for all members.",
+                "By default it follows from the restored data and the date."
             })
     private Optional<Long> firstRevision = Optional.empty();
 
@@ -133,10 +133,9 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             throw new CommandException(
                     "--mark-compacted required if --revision-bump > 0", CommandException.BAD_ARGUMENTS);
         }
-        if (firstRevision.isPresent() && (isBumpGiven() || !place.isPointInTime(point))) {
+        if (firstRevision.isPresent() && isBumpGiven()) {
             throw new CommandException(
-                    "--first-revision is for a point in time, and replaces --bump-revision and --mark-compacted",
-                    CommandException.BAD_ARGUMENTS);
+                    "--first-revision replaces --bump-revision and --mark-compacted", CommandException.BAD_ARGUMENTS);
         }
         if (firstRevision.orElse(0L) > RevisionBump.FIRST_MAX) {
             throw new CommandException(
@@ -155,8 +154,10 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
             if (place.isPointInTime(point)) {
                 restorePoint(place.backups(), directory, cluster, progress);
-            } else {
+            } else if (isBumpGiven()) {
                 directory.write(place.snapshot(skipHashCheck, progress), cluster, bumpRevision, progress);
+            } else {
+                restoreRaised(place.snapshot(skipHashCheck, progress), directory, cluster, progress);
             }
         }
         logStep("restored snapshot", place.text(), target, directory);
@@ -165,6 +166,40 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
 
     private RestoredCluster cluster(String token) throws Exception {
         return RestoredCluster.of(name, initialCluster, token, peerUrls, new SystemNames());
+    }
+
+    private void restoreRaised(
+            RestoredDirectory.Source snapshot,
+            RestoredDirectory directory,
+            RestoredCluster cluster,
+            WorkProgress progress)
+            throws Exception {
+        boolean several = cluster.members().size() > 1;
+        Instant now = Instant.now();
+        RaisedSnapshot raised = new RaisedSnapshot(snapshot, newest -> {
+            if (firstRevision.isPresent()) {
+                return firstRevision.get();
+            }
+            return several
+                    ? RevisionBump.ofSeveral(
+                            newest, now, now, cluster.identity().clusterId() + " " + newest)
+                    : RevisionBump.ofUndated(newest, now);
+        });
+        directory.write(raised, cluster, 0, progress);
+        LOG.atInfo()
+                .setMessage("raised the revision, and marked it as compacted")
+                .addKeyValue("first-revision", raised.startRevision())
+                .log();
+        if (several && firstRevision.isEmpty()) {
+            printCommonRevision(raised.startRevision());
+        }
+    }
+
+    private void printCommonRevision(long first) {
+        spec.commandLine()
+                .getErr()
+                .println("All members must begin at revision " + first
+                        + ". If one shows another, restore it again with --first-revision=" + first + ".");
     }
 
     private void restorePoint(
@@ -212,8 +247,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             warnOfReuse(backups, source.startRevision(), err);
         }
         if (several && !isBumpGiven() && firstRevision.isEmpty()) {
-            err.println("All members must begin at revision " + source.startRevision()
-                    + ". If one shows another, restore it again with --first-revision=" + source.startRevision() + ".");
+            printCommonRevision(source.startRevision());
             err.println("If a cluster was restored or recovered since 21:00 UTC yesterday, and has written nothing"
                     + " here, restore all members from one file of 'etcdutl backup export' instead.");
         }

@@ -1,0 +1,67 @@
+package dev.cairn.it.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.it.backup.Etcdutl;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Goal: after a restore without further flags, no revision that a client has seen stands for other data. */
+@Tag("cluster")
+@Timeout(300)
+class RestoredRevisionTest {
+    @TempDir
+    Path directory;
+
+    private Path snapshot() {
+        return directory.resolve("saved.db");
+    }
+
+    /** Returns the revision of a write after the snapshot. */
+    private long saveAndWriteOn() {
+        try (Group old = Group.found(directory.resolve("old"), Group.real())) {
+            old.client(0).put("key", "saved", 0);
+            old.ctl(0, "snapshot", "save", snapshot().toString()).success();
+            old.client(0).put("key", "undone", 0);
+            return old.client(0).revision();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void shouldEndOldWatchesAndBeginAtOneRevision(int size) {
+        long seen = saveAndWriteOn();
+        Path[] servers = Collections.nCopies(size, Group.ours()).toArray(Path[]::new);
+        try (Group group = Group.restore(directory.resolve("new"), List.of(), snapshot(), Etcdutl::ours, servers)) {
+            group.awaitEqualStores();
+            assertThat(group.client(0).revision()).isGreaterThan(seen);
+            assertThat(group.ctl(0, "get", "key").success()).contains("saved");
+            assertThat(group.ctl(0, "watch", "key", "--rev=" + (seen + 1)).err())
+                    .contains("required revision has been compacted");
+        }
+    }
+
+    @Test
+    void shouldTakeOnlyAFirstRevisionAboveTheSnapshot() {
+        saveAndWriteOn();
+        Path target = directory.resolve("new");
+        String file = snapshot().toString();
+        assertThat(Etcdutl.ours("snapshot", "restore", file, "--data-dir=" + target, "--first-revision=2")
+                        .err())
+                .contains("the first revision must be above 2");
+        assertThat(target).doesNotExist();
+
+        Etcdutl.ours("snapshot", "restore", file, "--data-dir=" + target, "--first-revision=4000")
+                .success();
+        assertThat(Etcdutl.ours("snapshot", "status", target + "/member/snap/db")
+                        .success())
+                .contains(", 4000, ");
+    }
+}
