@@ -115,7 +115,7 @@ public final class DatabaseImport {
             BoltBucket bucket = file.root().bucket(table.bucket());
             if (table == Table.CLUSTER && hasEtcdApplied(term)) {
                 importWithSuspendedQuotas(bucket);
-            } else if (table == Table.LEASE) {
+            } else if (table == Table.LEASE && (term <= FOUNDING_TERM || hasEtcdApplied(term))) {
                 each(bucket, (key, value) -> loader.pair(table, key, LeaseFormat.imported(value)));
             } else if (table != Table.MEMBERS && table != Table.MEMBERS_REMOVED) {
                 each(bucket, (key, value) -> loader.pair(table, key, value));

@@ -35,6 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: a database becomes a store with the same content. Files that are not databases of a supported etcd release are
@@ -67,8 +69,10 @@ class DatabaseImportTest {
         assertThat(DatabaseSummary.read(database).appliedIndex()).isEqualTo(40);
     }
 
-    @Test
-    void shouldKeepOnlyEtcdsKindOfLeaseCheckpoints() throws Exception {
+    /** A restored database has term 1, and the snapshot of a leader a higher one. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 3})
+    void shouldDropTheLeaseCheckpointsOfTermsOnlyAfterARestore(long term) throws Exception {
         Lease lasting =
                 Lease.newBuilder().setID(1).setTTL(900).setRemainingTTL(600).build();
         Lease plain = Lease.newBuilder().setID(2).setTTL(900).build();
@@ -76,6 +80,7 @@ class DatabaseImportTest {
                 .setUnknownFields(new Checkpoint(600, 3).unknownFields())
                 .build();
         Path database = Databases.member(40, 1)
+                .put("meta", "term", Databases.number(term))
                 .put("lease", Databases.number(1), lasting.toByteArray())
                 .put("lease", Databases.number(2), ofTerm.toByteArray())
                 .write(directory.resolve("db"));
@@ -83,7 +88,7 @@ class DatabaseImportTest {
         try (MvccStore store = MvccStore.open(store())) {
             List<ByteString> rows = new ArrayList<>();
             store.forEach(Table.LEASE, (key, value) -> rows.add(value));
-            assertThat(rows).containsExactly(lasting.toByteString(), plain.toByteString());
+            assertThat(rows).containsExactly(lasting.toByteString(), (term == 1 ? plain : ofTerm).toByteString());
         }
     }
 
