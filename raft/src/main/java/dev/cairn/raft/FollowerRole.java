@@ -147,14 +147,14 @@ final class FollowerRole implements Role {
     private static void handleAppend(RaftMachine machine, Message append) {
         RaftLog log = machine.log();
         Message.Builder response = machine.responseTo(MessageType.APP_RESP, append);
+        long last = append.index() + append.entries().size();
         if (append.index() < log.committed()) {
             // An old message. Committed entries match the log of every leader, so the commit index is the better
             // response.
-            machine.outbox().add(response.index(log.committed()).build());
+            machine.outbox().add(response.index(committedAnswer(machine, last)).build());
             return;
         }
         if (log.maybeAppend(append.logTerm(), append.index(), append.entries(), append.commit())) {
-            long last = append.index() + append.entries().size();
             machine.outbox().add(response.index(last).build());
             return;
         }
@@ -187,8 +187,20 @@ final class FollowerRole implements Role {
             machine.outbox().add(response.index(log.lastIndex()).build());
         } else {
             machine.eventLog().snapshotIgnored(log.committed(), snapshot.metadata());
-            machine.outbox().add(response.index(log.committed()).build());
+            machine.outbox()
+                    .add(response.index(
+                                    committedAnswer(machine, snapshot.metadata().index()))
+                            .build());
         }
+    }
+
+    /**
+     * A learner acknowledges no more than the leader has sent. It may have outlived a return of all voters to an older
+     * backup, and a leader of etcd crashes or sends snapshots without end if a member is ahead of it.
+     */
+    private static long committedAnswer(RaftMachine machine, long sent) {
+        long committed = machine.log().committed();
+        return machine.configuration().isLearner(machine.id()) ? Math.min(committed, sent) : committed;
     }
 
     /**

@@ -44,7 +44,14 @@ final class SimHandshakes {
         }
         DirectoryIdFile file = new DirectoryIdFile(boot.walDirectory(), boot.identity(), chance::nextLong);
         Runnable wake = process.threads.slot(SimThreads.Loop.HOUSEKEEPING)::wake;
-        guard = new DirectoryGuard(machine.config(), file, process.cluster::view, process.inbox, wake, this::afterSync);
+        guard = new DirectoryGuard(
+                machine.config(),
+                file,
+                boot.store().currentRevision() > 1,
+                process.cluster::view,
+                process.inbox,
+                wake,
+                this::afterSync);
         // The start waits for its syncs.
         process.threads.pauseUntil(machine.disk().freeAt());
         remember(() -> {});
@@ -131,7 +138,7 @@ final class SimHandshakes {
         Succession own = guard.succession();
         Succession theirs = peer.guard.succession();
         if (own.hasQuorum(member -> world.network().isConnected(machine.id(), member))) {
-            theirs.calledByQuorum(clusterId, introduction);
+            peer.guard.calledByQuorum(clusterId, introduction);
         }
         boolean isOfCluster = peer.process.cluster.identity().clusterId() == clusterId;
         boolean isAccepted = isOfCluster && peer.admits(machine.id(), introduction);

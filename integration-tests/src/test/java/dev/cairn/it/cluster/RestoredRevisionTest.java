@@ -40,8 +40,9 @@ class RestoredRevisionTest {
         long seen = saveAndWriteOn();
         Path[] servers = Collections.nCopies(size, Group.ours()).toArray(Path[]::new);
         try (Group group = Group.restore(directory.resolve("new"), List.of(), snapshot(), Etcdutl::ours, servers)) {
-            group.awaitEqualStores();
-            assertThat(group.client(0).revision()).isGreaterThan(seen);
+            long first = group.client(0).revision();
+            assertThat(first).isGreaterThan(seen);
+            assertThat(group.client(size - 1).revision()).isEqualTo(first);
             assertThat(group.ctl(0, "get", "key").success()).contains("saved");
             assertThat(group.ctl(0, "watch", "key", "--rev=" + (seen + 1)).err())
                     .contains("required revision has been compacted");

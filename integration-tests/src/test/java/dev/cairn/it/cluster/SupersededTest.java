@@ -88,6 +88,25 @@ class SupersededTest {
         }
     }
 
+    @Test
+    @MostlyWaits
+    void shouldNotServeTwoClustersThatWereForcedFromOne() {
+        try (Group group = Group.found(directory, Group.ours(), Group.ours())) {
+            for (int i = 0; i < 2; i++) {
+                group.ctl(i, "defrag").success();
+            }
+            for (int i = 0; i < 2; i++) {
+                group.member(i).kill();
+                group.member(i).withFlags(group.flags(i, "new", "--force-new-cluster"));
+            }
+            group.start(0);
+            assertStandsDown(group.member(1));
+            assertThat(group.member(1).logTail())
+                    .contains("its former peer at " + group.member(0).peerUrl());
+            group.ctlUntilDone(0, "put", "k", "v");
+        }
+    }
+
     /** The last old member reaches only a member that has joined since, at the URL of another old one. */
     @Test
     @MostlyWaits

@@ -130,6 +130,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
                 new DirectoryGuard(
                         resources.config,
                         resources.files.directoryIds,
+                        state.store().currentRevision() > 1,
                         cluster::view,
                         inbox,
                         this::wakeHouse,

@@ -13,6 +13,7 @@ import dev.cairn.member.compact.CompactionSchedule;
 import dev.cairn.member.corruption.CorruptionCheck;
 import dev.cairn.member.corruption.CorruptionDuty;
 import dev.cairn.member.corruption.LocalHashes;
+import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Replica;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +55,7 @@ public final class Housekeeping implements AutoCloseable {
     private final ExecutorService checks;
     private final NanoClock clock;
     private final Cluster cluster;
+    private final HistoryGuard history;
     private final BooleanSupplier isReplica;
 
     /** Null without {@code --replica}. */
@@ -87,6 +90,7 @@ public final class Housekeeping implements AutoCloseable {
                 this::raiseCorrupt);
         clock = environment.clock();
         cluster = replication.cluster();
+        history = replication.history();
         isReplica = replication::isReplica;
         Replica replica = replication.replica();
         guard = replica == null
@@ -164,12 +168,22 @@ public final class Housekeeping implements AutoCloseable {
     /** No leader checks the data of a replica, so the replica does that itself. */
     private void addGuard(ReplicaGuard guard, List<Duty> duties, long nowNanos) {
         duties.add(PeriodicDuties.onlyEvery(Replica.PROBE_NANOS, nowNanos, () -> guard.check(clock.nanos())));
+        CorruptionDuty.Check comparison = () -> {
+            if (check.differsFromMajority(cluster.view().voters().size())) {
+                guard.differs();
+            }
+        };
+        // Voters that send no reports may have gone back to a backup while the replica was down, and overtaken it
+        // since.
+        AtomicBoolean isUnchecked = new AtomicBoolean(store.currentRevision() > 1);
+        BooleanSupplier isDue =
+                () -> isUnchecked.get() && guard.hasCaughtUpSince(nowNanos) && !history.hasReportingVoter();
+        CorruptionDuty.Check once = () -> {
+            isUnchecked.set(false);
+            comparison.run();
+        };
+        duties.add(new CorruptionDuty(Duration.ofNanos(Replica.PROBE_NANOS), isDue, once, checks, nowNanos));
         if (!config.corruptCheckTime().isZero()) {
-            CorruptionDuty.Check comparison = () -> {
-                if (check.differsFromMajority(cluster.view().voters().size())) {
-                    guard.differs();
-                }
-            };
             duties.add(new CorruptionDuty(config.corruptCheckTime(), isReplica, comparison, checks, nowNanos));
         }
     }

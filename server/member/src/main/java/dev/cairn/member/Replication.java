@@ -75,6 +75,7 @@ public final class Replication {
                 new AppliedHistory(state.store(), cluster, state.committedEntries()),
                 cluster,
                 state.raftStorage().lastIndex(),
+                state.hardState().term(),
                 clock,
                 environment::wakeHouse);
         inbox = new RaftInbox(limits, environment::wakeRaft, environment::runRaft, history::incoming);

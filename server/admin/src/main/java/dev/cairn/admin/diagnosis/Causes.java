@@ -17,6 +17,7 @@ final class Causes {
 
     /** What keeps a cluster from having a leader, the most specific first. */
     private static final List<FindingKind> OF_NO_LEADER = List.of(
+            FindingKind.DIFFERENT_DATA,
             FindingKind.SPLIT_CLUSTER,
             FindingKind.DIFFERENT_MEMBERSHIPS,
             FindingKind.FAILING_DNS,
@@ -79,7 +80,7 @@ final class Causes {
             case FAILING_REQUESTS -> Stream.concat(ofKinds(OF_FAILURES, all), ofKinds(OF_OWN_FAILURES, own));
             case MEMBER_STUCK -> ofKinds(List.of(FindingKind.SLOW_DISK), own);
             case NETWORK_CUT, MEMBER_CUT_OFF ->
-                ofKinds(List.of(FindingKind.FAILING_DNS), all)
+                ofKinds(List.of(FindingKind.DIFFERENT_DATA, FindingKind.FAILING_DNS), all)
                         .filter(cause -> finding.getMembersList().containsAll(cause.getMembersList()));
             default -> Stream.empty();
         };

@@ -62,14 +62,19 @@ final class DataRules {
     private static void addReported(MemberOverview member, Map<List<Long>, String> differences) {
         for (MemberData peer : Examination.vitals(member).getDataList()) {
             if (peer.getDiffersIndex() != 0) {
-                differences.putIfAbsent(
-                        pair(member.getId(), peer.getMember()),
-                        peer.getForked()
-                                ? "have different histories at entry " + peer.getDiffersIndex()
-                                        + ", so each may hold writes that the other lacks"
-                                : "have different data after entry " + peer.getDiffersIndex());
+                differences.putIfAbsent(pair(member.getId(), peer.getMember()), describe(peer));
             }
         }
+    }
+
+    private static String describe(MemberData peer) {
+        if (peer.getOutdated()) {
+            return "differ from entry " + peer.getDiffersIndex() + " on: one has stopped because it is an older copy";
+        }
+        return peer.getForked()
+                ? "have different histories at entry " + peer.getDiffersIndex()
+                        + ", so each may hold writes that the other lacks"
+                : "have different data after entry " + peer.getDiffersIndex();
     }
 
     /** Only the newest compaction that both have counts, because a snapshot may have ended an earlier difference. */

@@ -277,7 +277,8 @@ public final class SelfObserver {
         for (PeerState peer : replication.history().peers()) {
             vitals.addData(dataOf(peer.member(), peer.position())
                     .setDiffersIndex(peer.differenceIndex())
-                    .setForked(peer.forked()));
+                    .setForked(peer.forked())
+                    .setOutdated(peer.outdated()));
         }
         for (HashKv hash : store.compactionHashes()) {
             vitals.addCompactionHashesBuilder()

@@ -238,7 +238,10 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         @Override
         public boolean process(Message message) {
             traffic.received(message, System.nanoTime());
-            return !fence.excludes(message.from()) && inbox.deliver(message);
+            // A learner's transport passes on the messages of removed members; see isRemoved.
+            return !fence.excludes(message.from())
+                    && !cluster.view().removed().contains(message.from())
+                    && inbox.deliver(message);
         }
 
         @Override
@@ -272,7 +275,8 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
 
         @Override
         public String superseded() {
-            return directories.succession().superseded();
+            // A learner that has outlived its voters speaks for no cluster.
+            return isLearner() && !hasQuorum() ? "" : directories.succession().superseded();
         }
 
         @Override
@@ -282,7 +286,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
 
         @Override
         public void calledByQuorum(long clusterId, String directoryIds) {
-            directories.succession().calledByQuorum(clusterId, directoryIds);
+            directories.calledByQuorum(clusterId, directoryIds);
         }
 
         @Override
@@ -295,9 +299,15 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             return directories.succession().standsDownFor(id, url, superseded);
         }
 
+        /** A member that hears of its removal stops for good. Only voters tell it, because they may have gone back. */
         @Override
         public boolean isRemoved(long id) {
-            return cluster.view().removed().contains(id);
+            return cluster.view().removed().contains(id) && !isLearner();
+        }
+
+        private boolean isLearner() {
+            Member self = cluster.view().member(cluster.localId());
+            return self != null && self.learner();
         }
 
         @Override

@@ -189,6 +189,7 @@ public final class PeerLinks implements AutoCloseable {
                 history,
                 onRemoved);
         connections = created;
+        RivalSearch.start(cluster, directories.succession(), client, network.loops());
         return created;
     }
 

@@ -42,6 +42,11 @@ public final class ReplicaGuard {
         alarmChanges = alarms.changes();
     }
 
+    /** Whether this member is a replica, and has had all that the leader had committed at some time since then. */
+    public boolean hasCaughtUpSince(long nanos) {
+        return replica.isActive() && replica.isConfirmedSince(nanos);
+    }
+
     /** A majority of the voters has other data than this replica. Any thread. */
     public void differs() {
         differs = true;

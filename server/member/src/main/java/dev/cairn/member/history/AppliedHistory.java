@@ -10,6 +10,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.historypb.Position;
 import dev.cairn.proto.historypb.TermSpans;
 import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.Message;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,8 @@ public final class AppliedHistory {
 
     @GuardedBy("lock")
     private final Position.Builder newest = Position.newBuilder();
+
+    private volatile long appliedIndex;
 
     // The hash of the membership changes only with the view. Confined to the apply loop.
     private Cluster.@Nullable View hashedView;
@@ -93,6 +96,7 @@ public final class AppliedHistory {
                     .setRevision(store.currentRevision())
                     .setKeys(store.keys());
             sums[slot(index)] = newest.getSum();
+            appliedIndex = index;
         }
     }
 
@@ -126,6 +130,24 @@ public final class AppliedHistory {
     TermSpans lineage() {
         synchronized (lock) {
             return isReplaying() ? lineageAfterReplay : lineage.encode();
+        }
+    }
+
+    /** The first index at which a leader's append proves that it has another entry than was applied here; or 0. */
+    long forkIndex(Message append) {
+        // A leader rarely sends what a member has applied, so most calls end here.
+        if (append.index() >= appliedIndex) {
+            return 0;
+        }
+        synchronized (lock) {
+            if (lineage.contradicts(append.index(), append.logTerm())) {
+                return append.index();
+            }
+            return append.entries().stream()
+                    .filter(lineage::contradicts)
+                    .mapToLong(Entry::index)
+                    .findFirst()
+                    .orElse(0);
         }
     }
 

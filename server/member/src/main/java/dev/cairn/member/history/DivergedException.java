@@ -19,6 +19,19 @@ public final class DivergedException extends Exception {
         outvoted = !forked && majority.stream().allMatch(PeerHistory::isIndependentWitness);
     }
 
+    /** For a leader that sends no reports. A majority has elected it. */
+    DivergedException(long localId, Position own, long leader, long index) {
+        super(message(localId, own, forkAt(index), "the leader is " + MemberIdentity.hex(leader)), null, true, false);
+        forked = true;
+        outvoted = false;
+    }
+
+    private static String forkAt(long index) {
+        return "its history differs from the majority's at log index " + index + ". That happens when members are"
+                + " restored from different snapshots, or start on old copies of their volumes. This member"
+                + " may have the only copy of acknowledged writes, so keep its directory";
+    }
+
     private static boolean isForked(List<PeerHistory> majority) {
         return majority.stream().anyMatch(PeerHistory::isForked);
     }
@@ -27,13 +40,15 @@ public final class DivergedException extends Exception {
         long index =
                 majority.stream().mapToLong(PeerHistory::differenceIndex).min().orElseThrow();
         String cause = isForked(majority)
-                ? "its history differs from the majority's at log index " + index + ". That happens when members are"
-                        + " restored from different snapshots, or start on old copies of their volumes. This member"
-                        + " may have the only copy of acknowledged writes, so keep its directory"
+                ? forkAt(index)
                 : "its data differs from the majority's at log index " + index + ". Its files are unchanged";
         String theirs = majority.stream()
                 .map(peer -> MemberIdentity.hex(peer.id()) + " has " + describe(peer.position()))
                 .collect(Collectors.joining("; "));
+        return message(localId, own, cause, theirs);
+    }
+
+    private static String message(long localId, Position own, String cause, String theirs) {
         return "member " + MemberIdentity.hex(localId) + " has stopped: " + cause + ". It has " + describe(own) + "; "
                 + theirs + ". See " + Runbook.DIFFERENT_DATA.link();
     }

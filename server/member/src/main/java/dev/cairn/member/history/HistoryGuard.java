@@ -8,6 +8,7 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.proto.historypb.Comparison;
 import dev.cairn.proto.historypb.HistoryReport;
 import dev.cairn.raft.LostLogException;
 import dev.cairn.raft.message.Message;
@@ -29,9 +30,10 @@ import org.slf4j.LoggerFactory;
  * never blocks.
  *
  * <pre>
- * what the reports prove                                                 what this member does
+ * what is proved                                                         what this member does
  * it differs from a peer                                                 exchanges no messages with that peer
  * it differs from a quorum of voters, which agree with each other        exits with DivergedException
+ * a leader that sends no reports has other entries than it has applied   exits with DivergedException
  * a voter has seen it apply entries that it now lacks                    exits with LostLogException
  * a candidate lacks entries that a voter knows to be committed           gives that candidate no vote
  * </pre>
@@ -64,6 +66,13 @@ public final class HistoryGuard {
     @GuardedBy("lock")
     private final Map<Long, PeerHistory> peers = new TreeMap<>();
 
+    /** The forks that only other members have seen, by the member that has forked. */
+    @GuardedBy("lock")
+    private final Map<Long, Comparison> reportedForks = new TreeMap<>();
+
+    /** No entry that this member knows to be committed was committed in a later term. Confined to the Raft loop. */
+    private long leaderTerm;
+
     // Written under the lock, and read for each message without it.
     private volatile Set<Long> differing = Set.of();
     private volatile @Nullable Exception verdict;
@@ -72,12 +81,20 @@ public final class HistoryGuard {
 
     /**
      * @param lastIndexAtStart the end of the log in the files
+     * @param termAtStart the term in the files
      * @param wake wakes the thread of the {@link HistoryDuty}
      */
-    public HistoryGuard(AppliedHistory own, Cluster cluster, long lastIndexAtStart, NanoClock clock, Runnable wake) {
+    public HistoryGuard(
+            AppliedHistory own,
+            Cluster cluster,
+            long lastIndexAtStart,
+            long termAtStart,
+            NanoClock clock,
+            Runnable wake) {
         this.own = own;
         this.cluster = cluster;
         this.lastIndexAtStart = lastIndexAtStart;
+        leaderTerm = termAtStart;
         this.clock = clock;
         this.wake = wake;
     }
@@ -95,9 +112,11 @@ public final class HistoryGuard {
                 .setMember(cluster.localId())
                 .setVoter(self != null && !self.learner())
                 .setPosition(own.position())
-                .setLineage(own.lineage());
+                .setLineage(own.lineage())
+                .setOutdated(verdict instanceof LostLogException);
         synchronized (lock) {
             peers.values().forEach(peer -> report.addComparisons(peer.summary()));
+            report.addAllComparisons(reportedForks.values());
         }
         return report.build().toByteString();
     }
@@ -119,10 +138,32 @@ public final class HistoryGuard {
         }
         synchronized (lock) {
             if (peers.size() < PEERS_MAX || peers.containsKey(id) || isKnownVoter(id)) {
-                peers.computeIfAbsent(id, key -> new PeerHistory(cluster.localId(), report))
-                        .take(report, own, clock.nanos());
+                PeerHistory peer = peers.computeIfAbsent(id, key -> new PeerHistory(cluster.localId(), report));
+                peer.take(report, own, clock.nanos());
+                reportedForks.remove(id);
+                if (peer.matches()) {
+                    report.getComparisonsList().forEach(this::adoptFork);
+                }
                 decide();
             }
+        }
+    }
+
+    /** A member that has stopped sends no more reports, but it may still have the only copy of writes. */
+    @GuardedBy("lock")
+    private void adoptFork(Comparison seen) {
+        long id = seen.getMember();
+        if (seen.getForkIndex() != 0
+                && id != cluster.localId()
+                && !peers.containsKey(id)
+                && cluster.view().member(id) != null) {
+            reportedForks.put(
+                    id,
+                    Comparison.newBuilder()
+                            .setMember(id)
+                            .setForkIndex(seen.getForkIndex())
+                            .setPosition(seen.getPosition())
+                            .build());
         }
     }
 
@@ -133,6 +174,7 @@ public final class HistoryGuard {
             peers.values()
                     .removeIf(peer ->
                             view.removed().contains(peer.id()) || (view.member(peer.id()) == null && isSilent(peer)));
+            reportedForks.keySet().removeIf(id -> view.member(id) == null);
             peers.values().forEach(peer -> peer.compare(own));
             decide();
         }
@@ -196,7 +238,8 @@ public final class HistoryGuard {
                         + MemberIdentity.hex(peer.id()) + " has seen it apply index "
                         + peer.viewOf(cluster.localId()).getSeenIndex()
                         + ". Its data directory is an older copy, or its disk has lost writes. To put back the"
-                        + " volumes of all members, stop all of them first"))
+                        + " volumes of all members, stop all of them first. If most voters stop like this, see "
+                        + Runbook.DIFFERENT_DATA.link()))
                 .orElse(null);
     }
 
@@ -251,12 +294,20 @@ public final class HistoryGuard {
         }
     }
 
-    /** The peers that have sent a report. */
+    /** Whether any voter sends reports, which etcd does not. */
+    public boolean hasReportingVoter() {
+        synchronized (lock) {
+            return voters().findAny().isPresent();
+        }
+    }
+
+    /** The peers that have sent a report, and those whose fork another member has seen. */
     public List<PeerState> peers() {
         synchronized (lock) {
-            return peers.values().stream()
-                    .map(peer -> new PeerState(
-                            peer.id(), peer.position(), peer.matches(), peer.differenceIndex(), peer.isForked()))
+            Stream<PeerState> reported = reportedForks.values().stream()
+                    .map(fork -> new PeerState(
+                            fork.getMember(), fork.getPosition(), false, fork.getForkIndex(), true, false));
+            return Stream.concat(peers.values().stream().map(PeerHistory::state), reported)
                     .toList();
         }
     }
@@ -266,12 +317,29 @@ public final class HistoryGuard {
         withholdsVotes = withholds;
     }
 
-    /** What Raft may see of a received message; null if nothing. */
+    /** What Raft may see of a received message; null if nothing. Raft loop only. */
     public @Nullable Message incoming(Message message) {
+        if (message.type() == MessageType.APP && message.term() >= leaderTerm) {
+            checkLeader(message);
+        }
         return filter(message, message.from());
     }
 
-    /** What a peer may see of a message; null if nothing. */
+    /** Raft skips entries that are committed here. But a current leader has all of them, unless its data went back. */
+    private void checkLeader(Message append) {
+        long index = own.forkIndex(append);
+        if (index == 0) {
+            return;
+        }
+        synchronized (lock) {
+            if (verdict == null && !peers.containsKey(append.from())) {
+                verdict = new DivergedException(cluster.localId(), own.position(), append.from(), index);
+                wake.run();
+            }
+        }
+    }
+
+    /** What a peer may see of a message; null if nothing. Raft loop only. */
     public @Nullable Message outgoing(Message message) {
         return filter(message, message.to());
     }
@@ -280,6 +348,11 @@ public final class HistoryGuard {
         Set<Long> ignored = differing;
         if (verdict != null || (!ignored.isEmpty() && ignored.contains(peer))) {
             return null;
+        }
+        if (message.type() == MessageType.APP
+                || message.type() == MessageType.HEARTBEAT
+                || message.type() == MessageType.SNAP) {
+            leaderTerm = Math.max(leaderTerm, message.term());
         }
         boolean asksForVote = message.type() == MessageType.VOTE || message.type() == MessageType.PRE_VOTE;
         // The request still carries its term, and Raft refuses it like that of any candidate with an outdated log.

@@ -97,6 +97,21 @@ final class Lineage {
         return true;
     }
 
+    /** Whether the applied entry at this index is known to have another term. */
+    boolean contradicts(long index, long term) {
+        return spans.stream()
+                .anyMatch(span -> span.getFirst() <= index && index <= span.getLast() && span.getTerm() != term);
+    }
+
+    /** Whether another entry than this one is known to be applied at its index. */
+    boolean contradicts(Entry entry) {
+        return contradicts(entry.index(), entry.term())
+                || spans.stream()
+                        .anyMatch(span -> span.getTerm() > FOUNDING_TERM
+                                && span.getSampleIndex() == entry.index()
+                                && span.getSampleChecksum() != Checksums.crc32c(entry.data()));
+    }
+
     private TermSpan.Builder newest() {
         return spans.get(spans.size() - 1);
     }

@@ -82,13 +82,20 @@ final class PeerHistory {
 
     /** What this member reports about the peer. */
     Comparison summary() {
-        return Comparison.newBuilder()
+        Comparison.Builder summary = Comparison.newBuilder()
                 .setMember(id())
                 .setSeenIndex(seenIndex)
                 .setMatchedIndex(matchedIndex)
-                .setForked(isForked())
-                .setDiffersIndex(differsIndex)
-                .build();
+                .setForkIndex(forkIndex)
+                .setDiffersIndex(differsIndex);
+        return (isForked() ? summary.setPosition(position()) : summary).build();
+    }
+
+    PeerState state() {
+        if (report.getOutdated() && !differs()) {
+            return new PeerState(id(), position(), false, position().getIndex() + 1, false, true);
+        }
+        return new PeerState(id(), position(), matches(), differenceIndex(), isForked(), false);
     }
 
     long id() {
@@ -142,6 +149,6 @@ final class PeerHistory {
     boolean agreesWith(PeerHistory other, long index) {
         List<Comparison> views = List.of(viewOf(other.id()), other.viewOf(id()));
         return views.stream().anyMatch(view -> view.getMatchedIndex() >= index)
-                && views.stream().noneMatch(view -> view.getForked() || view.getDiffersIndex() != 0);
+                && views.stream().noneMatch(view -> view.getForkIndex() != 0 || view.getDiffersIndex() != 0);
     }
 }

@@ -38,6 +38,7 @@ public final class DirectoryGuard implements Duty {
 
     private final ServerConfig config;
     private final DirectoryIdFile file;
+    private final boolean startedWithKeys;
     private final Supplier<Cluster.View> members;
     private final RaftInbox inbox;
     private final Runnable wake;
@@ -64,12 +65,14 @@ public final class DirectoryGuard implements Duty {
     public DirectoryGuard(
             ServerConfig config,
             DirectoryIdFile file,
+            boolean startedWithKeys,
             Supplier<Cluster.View> members,
             RaftInbox inbox,
             Runnable wake,
             Executor afterSync) {
         this.config = config;
         this.file = file;
+        this.startedWithKeys = startedWithKeys;
         this.members = members;
         this.inbox = inbox;
         this.wake = wake;
@@ -129,6 +132,36 @@ public final class DirectoryGuard implements Duty {
         if (theirs == null || succession.isPending() || succession.hasStoodDown()) {
             return false;
         }
+        if (isLeftOver(theirs)) {
+            synchronized (lock) {
+                log(Verdict.OWN_ID_DIFFERS, theirs);
+            }
+            return false;
+        }
+        return meet(theirs);
+    }
+
+    /**
+     * Whether a stranger knows this restored member by its former directory. That may be a replica which was forgotten
+     * in the restore, so it counts only if its cluster still has a quorum. An empty member believes any peer.
+     */
+    private boolean isLeftOver(DirectoryIds theirs) {
+        return startedWithKeys
+                && !state.served()
+                && theirs.contradicts(ids())
+                && !members.get().knows(theirs.owner());
+    }
+
+    /** Reports the call of a member that is connected to a quorum, with its cluster ID and its directory IDs. */
+    public void calledByQuorum(long callerCluster, String introduction) {
+        succession.calledByQuorum(callerCluster, introduction);
+        DirectoryIds theirs = DirectoryIds.parse(introduction);
+        if (theirs != null && callerCluster == file.clusterId() && !succession.isPending() && isLeftOver(theirs)) {
+            meet(theirs);
+        }
+    }
+
+    private boolean meet(DirectoryIds theirs) {
         synchronized (lock) {
             DirectoryIds before = ids();
             Verdict verdict = handle(new Met(theirs, members.get()));

@@ -92,7 +92,7 @@ public final class Succession {
     }
 
     /** A cluster that has gained a member has served, perhaps under etcd, which leaves the record as it is. */
-    boolean isPending() {
+    public boolean isPending() {
         return isPending
                 && members.get().members().stream()
                         .allMatch(member -> member.id() == ids().owner() || superseded.newestHas(member.id()));
@@ -128,13 +128,22 @@ public final class Succession {
     }
 
     /** Reports the call of a member that {@link #hasQuorum}, with its cluster ID and its directory IDs. */
-    public void calledByQuorum(long callerCluster, String introduction) {
+    void calledByQuorum(long callerCluster, String introduction) {
         DirectoryIds theirs = isPending() ? DirectoryIds.parse(introduction) : null;
         if (theirs != null && superseded.include(callerCluster, theirs)) {
             synchronized (lock) {
                 if (isPending) {
                     standDown(SupersededException.predecessorHasQuorum(MemberIdentity.hex(theirs.owner())));
                 }
+            }
+        }
+    }
+
+    /** Reports that a former peer serves this cluster ID without this member, as it does if it was forced too. */
+    public void hasRivalAt(String url) {
+        synchronized (lock) {
+            if (isPending) {
+                standDown(SupersededException.rivalAt(url));
             }
         }
     }

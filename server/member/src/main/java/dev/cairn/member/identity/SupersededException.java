@@ -35,6 +35,12 @@ public final class SupersededException extends StartException {
                 + " For a drill, use a peer URL that the old cluster does not reach.";
     }
 
+    static String rivalAt(String peerUrl) {
+        return "--force-new-cluster has made it a new cluster, but its former peer at " + peerUrl + " runs as a cluster"
+                + " without it, probably by the same flag. Keep one of them, and replace the other members:"
+                + " 'etcdutl recover DATA_DIR' shows the revision and number of keys of each.";
+    }
+
     /** Records the reason durably beside this log. */
     static SupersededException record(Path log, String reason) throws IOException {
         RegularFiles.replace(log.resolve(FILE), (reason + "\n").getBytes(StandardCharsets.UTF_8));

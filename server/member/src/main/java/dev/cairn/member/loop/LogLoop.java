@@ -20,8 +20,8 @@ import java.util.function.Consumer;
  * The only writer of the log. Each turn takes the pending appends, writes them, syncs once, and reports them to the
  * Raft loop as durable. The next batch gathers during the sync (group commit without a timer).
  *
- * <p>A new commit index alone needs no sync, because a restarted member can learn it again. It is not even written by
- * itself, but with the next entries, before a snapshot record, and at the end.
+ * <p>A new commit index alone needs no sync, because a restarted member can learn it again. It is written with the next
+ * entries, before a snapshot record, at the end, and when {@link #writeCommit} asks for it.
  *
  * <p>Fed by the Raft loop. Confined to its own thread. Blocks only on the disk. A failed write or sync ends the loop,
  * and the process with it; nothing is ever reported durable before it is synced.
@@ -32,11 +32,13 @@ import java.util.function.Consumer;
  */
 public final class LogLoop implements Duty {
     /** Requests from other loops. */
-    private sealed interface Work permits Append, MarkSnapshot {}
+    private sealed interface Work permits Append, MarkSnapshot, WriteCommit {}
 
     private record Append(Message message) implements Work {}
 
     private record MarkSnapshot(SnapshotMetadata snapshot, Runnable done) implements Work {}
+
+    private record WriteCommit() implements Work {}
 
     private final LoopLimits limits;
     private final WalWriter wal;
@@ -93,6 +95,14 @@ public final class LogLoop implements Duty {
     }
 
     /**
+     * Writes the commit index, without a sync. After a crash of its process, the member then still knows that its last
+     * entries were committed, and reports a leader that lacks them instead of letting it replace them. Raft loop only.
+     */
+    void writeCommit() {
+        inbox.put(new WriteCommit());
+    }
+
+    /**
      * Records that the snapshot at this index is on disk, and releases the log segments before it. Any thread. The
      * caller waits for {@code done} before it marks the next snapshot.
      */
@@ -131,6 +141,7 @@ public final class LogLoop implements Duty {
 
     private int work() throws IOException {
         int work = 0;
+        boolean writesCommit = false;
         Work next;
         while ((next = inbox.poll()) != null) {
             work++;
@@ -142,9 +153,14 @@ public final class LogLoop implements Duty {
             } else if (next instanceof MarkSnapshot mark) {
                 write();
                 mark(mark);
+            } else {
+                writesCommit = true;
             }
         }
         write();
+        if (writesCommit) {
+            writeHardState();
+        }
         return work;
     }
 

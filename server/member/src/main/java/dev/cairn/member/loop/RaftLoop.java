@@ -81,6 +81,8 @@ public final class RaftLoop implements Duty {
     /** The commit index at the last change of the configuration. Former members may have acknowledged up to it. */
     private long committedAtChange;
 
+    private long commitAtLastTick;
+
     /** The index of the last snapshot from a leader. It already includes the configuration changes up to there. */
     private long restoredTo;
 
@@ -315,6 +317,10 @@ public final class RaftLoop implements Duty {
             overtaken = storage.lastIndex() < markedIndex && markedIndex <= hardState.commit();
             markedIndex = appendedIndex;
             ticksSinceMark = 0;
+        }
+        if (hardState.commit() > commitAtLastTick && !parts.log().isBehind()) {
+            commitAtLastTick = hardState.commit();
+            parts.log().writeCommit();
         }
         dropped.update(() -> raft.status().progress(), nowNanos);
         forwarded.expire(nowNanos);

@@ -70,7 +70,12 @@ class HistoryGuardTest {
             cluster = new Cluster(new MemberIdentity(id, id), store);
             long logEnd = store.appliedState().index() + committed.size();
             guard = new HistoryGuard(
-                    new AppliedHistory(store, cluster, committed), cluster, logEnd, () -> nanos, () -> {});
+                    new AppliedHistory(store, cluster, committed),
+                    cluster,
+                    logEnd,
+                    store.appliedState().term(),
+                    () -> nanos,
+                    () -> {});
         }
 
         MemoryBackend.Disk copy() {
@@ -265,6 +270,65 @@ class HistoryGuardTest {
         exchange(one, two);
         assertThat(one.guard.failure()).isInstanceOf(LostLogException.class);
         assertThat(one.hears(three)).isFalse();
+
+        exchange(one, two);
+        assertThat(two.guard.peers())
+                .filteredOn(PeerState::differs)
+                .singleElement()
+                .matches(peer -> peer.member() == one.id && peer.outdated() && !peer.matches());
+    }
+
+    @Test
+    void shouldRememberAForkThroughARollingRestartUntilTheMemberIsRemoved() {
+        apply(3, "a", one, two);
+        three.apply(4, "only here");
+        exchange(one, two, three);
+        for (Node restarted : List.of(one, two)) {
+            restarted.restart(List.of());
+            exchange(one, two);
+        }
+        for (Node node : List.of(one, two)) {
+            assertThat(node.guard.peers())
+                    .filteredOn(PeerState::forked)
+                    .extracting(PeerState::position)
+                    .containsExactly(three.guard.own().position());
+            node.cluster.remove(three.id, ByteString.EMPTY);
+            node.guard.refresh();
+            assertThat(node.guard.peers()).noneMatch(PeerState::differs);
+        }
+    }
+
+    @Test
+    void shouldStopIfALeaderWithoutReportsHasOtherEntries() {
+        apply(3, "a", one, learner);
+        one.guard.incoming(append(3, entry(2, 3, "b")));
+        learner.guard.incoming(append(4, entry(2, 4, "a")));
+        for (Node node : List.of(one, learner)) {
+            assertThat(node.guard.failure())
+                    .isInstanceOfSatisfying(
+                            DivergedException.class,
+                            e -> assertThat(e.isForked()).isTrue())
+                    .hasMessageContaining("at log index 2");
+        }
+    }
+
+    /** The entry of term 3 was committed only in term 5, so the leader of term 4 need not have it. */
+    @Test
+    void shouldNotStopForARepeatedEntryOrADeposedLeader() {
+        one.guard.incoming(append(5, entry(2, 3, "a")));
+        one.apply(3, "a");
+        one.guard.incoming(append(5, entry(2, 3, "a")));
+        one.guard.incoming(append(4, entry(2, 4, "b")));
+        assertThat(one.guard.mustStop()).isFalse();
+    }
+
+    private static Message append(long term, Entry second) {
+        return Message.builder(MessageType.APP)
+                .from(2)
+                .term(term)
+                .log(2, 1)
+                .entries(List.of(second))
+                .build();
     }
 
     @Test

@@ -570,7 +570,7 @@ class DirectoryGuardTest {
                     new MemberIdentity(CLUSTER, member),
                     nextId::getAndIncrement);
             Outcome.Start start = (Outcome.Start) CommandLine.read(List.of(flags), Map.of());
-            guard = new DirectoryGuard(start.config(), file, () -> view, inbox, () -> {}, syncs::add);
+            guard = new DirectoryGuard(start.config(), file, false, () -> view, inbox, () -> {}, syncs::add);
             succession = guard.succession();
         }
 
