@@ -7,6 +7,7 @@ import dev.cairn.proto.authpb.Role;
 import dev.cairn.proto.authpb.User;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,16 +38,65 @@ public final class AuthSnapshot {
     private final long revision;
     private final Map<String, User> users;
     private final Map<String, Role> roles;
+
+    /**
+     * For each user, the auth revision since which this member knows it with its present password. It is not stored,
+     * because the tables must equal etcd's. So after a start it is the revision that was loaded.
+     */
+    private final Map<String, Long> passwordRevisions;
+
     private final ConcurrentHashMap<String, Permissions> permissions = new ConcurrentHashMap<>();
 
     /** Negative until it is first needed. The memory plan asks for it often. */
     private volatile long knownHeapBytes = -1;
 
-    AuthSnapshot(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
+    /** The snapshot of a store without users. */
+    AuthSnapshot() {
+        this(false, 1, Map.of(), Map.of(), Map.of());
+    }
+
+    private AuthSnapshot(
+            boolean enabled,
+            long revision,
+            Map<String, User> users,
+            Map<String, Role> roles,
+            Map<String, Long> passwordRevisions) {
         this.enabled = enabled;
         this.revision = revision;
         this.users = users;
         this.roles = roles;
+        this.passwordRevisions = passwordRevisions;
+    }
+
+    /**
+     * Returns the snapshot that follows this one, after one change or after many. Hashes are salted, so they differ
+     * also if a user got the same password again.
+     */
+    AuthSnapshot next(
+            boolean nextEnabled, long nextRevision, Map<String, User> nextUsers, Map<String, Role> nextRoles) {
+        if (nextUsers == users) {
+            return new AuthSnapshot(nextEnabled, nextRevision, users, nextRoles, passwordRevisions);
+        }
+        Map<String, Long> revisions = new HashMap<>();
+        nextUsers.forEach((name, after) -> {
+            User before = users.get(name);
+            Long since = before != null && before.getPassword().equals(after.getPassword())
+                    ? passwordRevisions.get(name)
+                    : null;
+            revisions.put(name, since == null ? Long.valueOf(nextRevision) : since);
+        });
+        return new AuthSnapshot(nextEnabled, nextRevision, nextUsers, nextRoles, revisions);
+    }
+
+    /**
+     * Whether the user of a login has been deleted since, or may have got another password. A login at a revision that
+     * this snapshot has not reached is not revoked: it comes from a member that is ahead.
+     */
+    public boolean hasRevoked(AuthInfo login) {
+        Long since = passwordRevisions.get(login.username());
+        return since == null
+                ? Long.compareUnsigned(login.revision(), revision) <= 0
+                : Long.compareUnsigned(login.revision(), since) < 0;
     }
 
     /** Whether permissions are checked. */

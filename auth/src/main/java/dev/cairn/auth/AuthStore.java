@@ -26,6 +26,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Stores users, roles and permissions, and applies the log's changes to them.
@@ -33,7 +35,8 @@ import java.util.Map;
  * <h2>Threads</h2>
  *
  * <p>Changes are confined to the apply loop, like the tables. Any thread may read {@link #snapshot}. Each change
- * creates a new snapshot and publishes it last, after it has written the tables and invalidated tokens.
+ * creates a new snapshot and publishes it last, after it has written the tables and invalidated tokens. Then it
+ * tells the listeners, of which there is one for each open stream.
  *
  * <h2>Revision</h2>
  *
@@ -58,7 +61,8 @@ public final class AuthStore {
 
     private final Tables tables;
     private final UserTokens tokens;
-    private volatile AuthSnapshot snapshot = new AuthSnapshot(false, 1, Map.of(), Map.of());
+    private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
+    private volatile AuthSnapshot snapshot = new AuthSnapshot();
 
     /** Creates a store without users; {@link #restore} loads those of the tables. */
     public AuthStore(Tables tables, UserTokens tokens) {
@@ -74,6 +78,16 @@ public final class AuthStore {
     /** The current users, roles and permissions. Thread-safe. */
     public AuthSnapshot snapshot() {
         return snapshot;
+    }
+
+    /** Runs the task on the apply loop after each new snapshot. It must neither block nor throw. Thread-safe. */
+    public void addListener(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    /** Thread-safe. */
+    public void removeListener(Runnable listener) {
+        listeners.remove(listener);
     }
 
     /**
@@ -94,7 +108,7 @@ public final class AuthStore {
         // The revision is written by the first change; before that it is 1.
         long loaded = revision == null ? 1 : revision.asReadOnlyByteBuffer().getLong();
         invalidateTokens(enabled, users);
-        snapshot = new AuthSnapshot(enabled, loaded, users, roles);
+        publish(enabled, loaded, users, roles);
     }
 
     /** Hashes are salted, so they differ also if a user was deleted and added again with the same password. */
@@ -131,7 +145,7 @@ public final class AuthStore {
             throw new AuthException(AuthError.ROOT_ROLE_NOT_GRANTED);
         }
         tables.put(Table.AUTH, ENABLED_KEY, ON);
-        snapshot = new AuthSnapshot(true, now.revision(), now.users(), now.roles());
+        publish(true, now.revision(), now.users(), now.roles());
     }
 
     /** Disables permission checks and invalidates all tokens. No effect if they are disabled. */
@@ -385,7 +399,12 @@ public final class AuthStore {
     private void commit(boolean enabled, Map<String, User> users, Map<String, Role> roles) {
         long revision = snapshot.revision() + 1;
         tables.put(Table.AUTH, REVISION_KEY, bytes(revision));
-        snapshot = new AuthSnapshot(enabled, revision, users, roles);
+        publish(enabled, revision, users, roles);
+    }
+
+    private void publish(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
+        snapshot = snapshot.next(enabled, revision, users, roles);
+        listeners.forEach(Runnable::run);
     }
 
     private static ByteString bytes(long number) {

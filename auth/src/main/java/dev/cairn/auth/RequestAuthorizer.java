@@ -60,6 +60,16 @@ public final class RequestAuthorizer {
     }
 
     /**
+     * Checks the keys on which a running call depends: those that a watcher reads, or the one that a waiting lock has
+     * written.
+     *
+     * @return the reason for ending the call, null when it is permitted
+     */
+    public @Nullable AuthError onReview(AuthSnapshot snapshot, AuthInfo who, KeyRange range, boolean write) {
+        return write ? snapshot.refusalToWrite(who, range) : snapshot.refusalToRead(who, range);
+    }
+
+    /**
      * Checks a log entry when it is applied, using the identity in its header.
      *
      * @return the reason for refusing it, null when it is permitted

@@ -348,6 +348,66 @@ class AuthStoreTest {
         assertThat(lost).containsExactly("*");
     }
 
+    /** Not observed on etcd, where a signed token outlasts all of this. */
+    @Test
+    void shouldRevokeLoginsOfDeletedUsersAndFormerPasswords() throws AuthException {
+        List<String> names = List.of("changed", "deleted", "successor", "granted");
+        for (String name : names) {
+            addUser(name, "old");
+        }
+        long before = store.snapshot().revision();
+        AuthStore behind = new AuthStore(tables, UserTokens.STATELESS);
+        behind.restore();
+
+        store.changePassword(AuthUserChangePasswordRequest.newBuilder()
+                .setName("changed")
+                .setPassword("new")
+                .build());
+        deleteUser("deleted");
+        deleteUser("successor");
+        addUser("successor", "new");
+        addUser("new", "old");
+        grantRole("granted", "root");
+        long after = store.snapshot().revision();
+        assertThat(behind.snapshot().hasRevoked(new AuthInfo("new", after)))
+                .as("a login on a member that is ahead")
+                .isFalse();
+        behind.restore();
+        AuthStore restarted = new AuthStore(tables, UserTokens.STATELESS);
+        restarted.restore();
+
+        for (AuthStore member : List.of(store, behind)) {
+            assertThat(revoked(member, names, before)).containsExactly("changed", "deleted", "successor");
+        }
+        assertThat(revoked(restarted, names, before))
+                .as("a restarted member does not know whose password has changed")
+                .isEqualTo(names);
+        for (AuthStore member : List.of(store, behind, restarted)) {
+            assertThat(revoked(member, names, after)).containsExactly("deleted");
+        }
+    }
+
+    private static List<String> revoked(AuthStore member, List<String> names, long loginRevision) {
+        return names.stream()
+                .filter(name -> member.snapshot().hasRevoked(new AuthInfo(name, loginRevision)))
+                .toList();
+    }
+
+    @Test
+    void shouldTellListenersOfEachSnapshotUntilTheyAreRemoved() throws AuthException {
+        List<AuthSnapshot> seen = new ArrayList<>();
+        Runnable listener = () -> seen.add(store.snapshot());
+        store.addListener(listener);
+        addUser("root", "r");
+        grantRole("root", "root");
+        store.enable();
+        store.restore();
+        assertThat(seen).doesNotHaveDuplicates().hasSize(4).endsWith(store.snapshot());
+        store.removeListener(listener);
+        store.disable();
+        assertThat(seen).hasSize(4);
+    }
+
     @Test
     void shouldNotLoadDeletedUsersAndRoles() throws AuthException {
         addUser("alice", "x");

@@ -112,6 +112,12 @@ public enum EtcdError {
     public static final String AUDIT_BLOCKED_TEXT =
             "etcdserver: the audit cannot be written, and --audit-sync requires it";
 
+    /**
+     * Ends a watch stream whose login is gone, with the code {@code Unavailable}. After that code clients log in again
+     * and resume their watches, so only those without access stop.
+     */
+    public static final String LOGIN_ENDED_TEXT = "etcdserver: the watch stream needs a new login";
+
     /** Separates code and message where a status was converted to text. */
     private static final String TEXT_OF_STATUS = " desc = ";
 

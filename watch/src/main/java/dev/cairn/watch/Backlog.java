@@ -545,6 +545,13 @@ final class Backlog {
         }
     }
 
+    /** Queues those of the watchers that have left the queue without sending what they have. */
+    void requeue(Collection<Watcher> watchers) {
+        synchronized (lock) {
+            watchers.forEach(this::enqueue);
+        }
+    }
+
     /** Queues a progress response for the watcher, unless it lags, has not started, or has events to send anyway. */
     void queueProgress(Watcher watcher, long published) {
         synchronized (lock) {

@@ -44,9 +44,9 @@ final class ResponseFormat {
         return control(head(revision, WatchStream.NO_WATCH_ID, true, true, 0, reason, false));
     }
 
-    /** The client cancelled the watcher. */
-    EncodedResponse canceled(long revision, long watchId) {
-        return control(head(revision, watchId, false, true, 0, "", false));
+    /** The watcher was cancelled: by the client if the reason is empty, otherwise by the server. */
+    EncodedResponse canceled(long revision, long watchId, String reason) {
+        return control(head(revision, watchId, false, true, 0, reason, false));
     }
 
     /** The watcher ends because the history it needs was compacted. Such a response has no revision. */

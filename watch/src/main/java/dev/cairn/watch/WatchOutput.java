@@ -1,5 +1,7 @@
 package dev.cairn.watch;
 
+import dev.cairn.mvcc.KeyRange;
+
 /**
  * The output to one client, implemented by the server on its transport. {@link #isReady}, {@link #send} and
  * {@link #fail} are called on the stream's executor only; {@link #execute} is called by any thread.
@@ -22,6 +24,14 @@ public interface WatchOutput {
      * returned false, the transport calls {@link WatchStream#onReady} on the stream's executor as soon as it is ready.
      */
     boolean isReady();
+
+    /**
+     * Whether the client may be sent the events of these keys. Asked after the events have been taken for a response.
+     * If not, they stay pending, and the server must call {@link WatchStream#revoke} later.
+     */
+    default boolean permits(KeyRange range) {
+        return true;
+    }
 
     /** Sends a response. The transport may keep it for any length of time, since it is immutable. */
     void send(EncodedResponse response);

@@ -9,6 +9,7 @@ import dev.cairn.watch.Watcher.State;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,8 +62,14 @@ public final class WatchStream {
     /** The rest of a response that was split. Bounded by that response. */
     private final ArrayDeque<EncodedResponse> fragments = new ArrayDeque<>();
 
-    /** Responses to create and cancel requests. With {@link #progress} at most {@code controlResponsesMax}. */
+    /**
+     * Responses to create and cancel requests. With {@link #progress} at most {@code controlResponsesMax}, plus
+     * {@link #revokedResponses}.
+     */
     private final ArrayDeque<EncodedResponse> controlResponses = new ArrayDeque<>();
+
+    /** How many control responses no request has asked for. Each takes less memory than the watcher that it ends. */
+    private int revokedResponses;
 
     /** Revisions of the promised progress responses. The first is the backlog's fence. */
     private final ArrayDeque<Long> progress = new ArrayDeque<>();
@@ -116,7 +123,7 @@ public final class WatchStream {
             }
             switch (request.getRequestUnionCase()) {
                 case CREATE_REQUEST -> create(request.getCreateRequest());
-                case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
+                case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId(), "");
                 case PROGRESS_REQUEST -> requestProgress();
                 case REQUESTUNION_NOT_SET -> {}
             }
@@ -135,6 +142,25 @@ public final class WatchStream {
                 return;
             }
             refuse(request.getStartRevision() < 0 ? COMPACTED : cancelReason);
+            drain(false);
+        });
+    }
+
+    /**
+     * Cancels the watchers whose range the client may no longer read, and drops their pending events. The others go on,
+     * also those that {@link WatchOutput#permits} has held back.
+     */
+    public void revoke(Predicate<KeyRange> permitted, String cancelReason) {
+        run(() -> {
+            if (closed) {
+                return;
+            }
+            List<Watcher> revoked = watchers.stream()
+                    .filter(watcher -> !permitted.test(watcher.range()))
+                    .toList();
+            revoked.forEach(watcher -> cancel(watcher.id, cancelReason));
+            revokedResponses += revoked.size();
+            backlog.requeue(watchers);
             drain(false);
         });
     }
@@ -226,7 +252,8 @@ public final class WatchStream {
     // Requests.
 
     private boolean hasRoom() {
-        if (acceptsRequests()) {
+        // The server may have asked for this request before watchers were revoked.
+        if (controlResponses.size() + progress.size() < limits.controlResponsesMax() + revokedResponses) {
             return true;
         }
         fail(WatchOutput.Failure.TOO_MANY_REQUESTS);
@@ -274,14 +301,14 @@ public final class WatchStream {
         controlResponses.addLast(hub.format().refused(hub.log().currentRevision(), reason));
     }
 
-    private void cancel(long id) {
+    private void cancel(long id, String reason) {
         Watcher watcher = watchers.removeId(id);
         if (watcher == null) {
             return;
         }
         watcherBytes -= bytesOf(watcher.range());
         remove(List.of(watcher));
-        controlResponses.addLast(hub.format().canceled(hub.log().currentRevision(), id));
+        controlResponses.addLast(hub.format().canceled(hub.log().currentRevision(), id, reason));
         unpark();
     }
 
@@ -385,6 +412,7 @@ public final class WatchStream {
         EncodedResponse waiting = fragments.pollFirst();
         if (waiting == null) {
             waiting = controlResponses.pollFirst();
+            revokedResponses = Math.min(revokedResponses, controlResponses.size());
         }
         if (waiting == null) {
             waiting = pollProgress();
@@ -451,6 +479,11 @@ public final class WatchStream {
     }
 
     private void sendEvents(Watcher watcher, long leastHeaderRevision) {
+        // Asked only now, so that the answer is at least as new as the events.
+        if (!output.permits(watcher.range())) {
+            turnEvents.clear();
+            return;
+        }
         LongRevision whole = turnEvents.get(0).whole();
         if (whole != null && !whole.keep()) {
             endCompacted(watcher);

@@ -2,10 +2,12 @@ package dev.cairn.watch;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A transport and an executor controlled step by step by the test. Confined to the test's thread. */
@@ -17,6 +19,7 @@ final class ManualOutput implements WatchOutput {
     /** How many more responses the transport takes before it is not ready. */
     private int window = Integer.MAX_VALUE;
 
+    private Predicate<KeyRange> permitted = range -> true;
     private boolean unreadyOnce;
     private boolean reportedUnready;
     private @Nullable Failure failure;
@@ -27,6 +30,15 @@ final class ManualOutput implements WatchOutput {
         unreadyOnce = false;
         reportedUnready |= !ready;
         return ready;
+    }
+
+    @Override
+    public boolean permits(KeyRange range) {
+        return permitted.test(range);
+    }
+
+    void permitOnly(Predicate<KeyRange> ranges) {
+        permitted = ranges;
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.Event;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
@@ -16,6 +17,7 @@ import dev.cairn.watch.MemoryRevisionLog.Change;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,6 +62,50 @@ class WatchStreamTest {
         assertThat(canceled.getWatchId()).isEqualTo(5);
         assertThat(canceled.getHeader().getRevision()).isEqualTo(1);
         assertThat(create(request -> request.setWatchId(5)).getCanceled()).isFalse();
+    }
+
+    @Test
+    void shouldSendARevokedWatcherNothingButItsEnd() {
+        long revoked = create(request -> request).getWatchId();
+        create(request -> request.setKey(utf8("b")));
+        Predicate<KeyRange> permitted = range -> range.start().equals(utf8("b"));
+        output.permitOnly(permitted);
+        put("a", "secret");
+        put("b", "1");
+        assertThat(keys(run())).containsExactly("b");
+
+        stream.revoke(permitted, "denied");
+        WatchResponse end = only(run());
+        assertThat(end.getWatchId()).isEqualTo(revoked);
+        assertThat(end.getCanceled()).isTrue();
+        assertThat(end.getCancelReason()).isEqualTo("denied");
+        assertThat(hub.watchers()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldSendHeldEventsIfThePermissionHasReturned() {
+        create(request -> request);
+        output.permitOnly(range -> false);
+        put("a", "1");
+        assertThat(run()).isEmpty();
+        output.permitOnly(range -> true);
+        stream.revoke(range -> true, "denied");
+        assertThat(keys(run())).containsExactly("a");
+    }
+
+    @Test
+    void shouldServeARequestThatFollowsManyRevocations() {
+        int many = WatchLimits.DEFAULT.controlResponsesMax() + 1;
+        for (int i = 0; i < many; i++) {
+            create(request -> request);
+        }
+        output.setWindow(0);
+        stream.revoke(range -> false, "denied");
+        assertThat(stream.acceptsRequests()).isFalse();
+        stream.onRequest(createRequest(request -> request.setKey(utf8("b"))));
+        ready();
+        assertThat(run()).hasSize(many + 1);
+        assertThat(output.failure()).isNull();
     }
 
     @Test

@@ -2,10 +2,15 @@ package dev.cairn.it.oracle;
 
 import com.google.protobuf.Message;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.AuthUserChangePasswordRequest;
+import dev.cairn.proto.etcdserverpb.AuthUserDeleteRequest;
+import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.HashKVRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
@@ -20,12 +25,23 @@ final class MultiUserRun implements AutoCloseable {
     private final Duel duel;
     private final CallSource source;
     private final MultiUserCalls calls;
+    private final boolean signedTokens;
+
+    /** The users who have been deleted or have got another password since their last login. */
+    private final Set<String> revoked = new HashSet<>();
+
     private int callCount;
     private int refused;
     private int permitted;
 
     MultiUserRun(
-            long seed, String replay, ServerProcess ourServer, ServerProcess realServer, UnaryOperator<Message> fault) {
+            long seed,
+            String replay,
+            ServerProcess ourServer,
+            ServerProcess realServer,
+            UnaryOperator<Message> fault,
+            boolean signedTokens) {
+        this.signedTokens = signedTokens;
         this.seed = seed;
         this.replay = replay;
         this.duel = new Duel(ourServer, realServer, fault);
@@ -42,7 +58,7 @@ final class MultiUserRun implements AutoCloseable {
             while (callCount < count) {
                 callCount++;
                 if (source.chance(WATCH_PER_MILLE)) {
-                    watch(calls.speaker());
+                    watch(comparable(calls.speaker()));
                 } else {
                     step(calls.next());
                 }
@@ -68,9 +84,25 @@ final class MultiUserRun implements AutoCloseable {
         return permitted;
     }
 
+    /** etcd accepts the signed token of a revoked login, so both servers get an invalid one in its place. */
+    private String comparable(String speaker) {
+        return signedTokens && revoked.contains(speaker) ? Call.FORGER : speaker;
+    }
+
+    private void noteRevocation(Message request) {
+        if (request instanceof AuthUserDeleteRequest deletion) {
+            revoked.add(deletion.getName());
+        } else if (request instanceof AuthUserChangePasswordRequest change) {
+            revoked.add(change.getName());
+        } else if (request instanceof AuthenticateRequest login) {
+            revoked.remove(login.getName());
+        }
+    }
+
     private void step(Call call) {
-        Outcome outcome = duel.compare(call);
+        Outcome outcome = duel.compare(call.by(comparable(call.speaker())));
         if (outcome.succeeded()) {
+            noteRevocation(call.request());
             permitted++;
         } else if (outcome.status().contains("permission denied")
                 || outcome.status().contains("user name is empty")

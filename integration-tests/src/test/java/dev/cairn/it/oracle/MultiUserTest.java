@@ -72,7 +72,8 @@ class MultiUserTest {
             Path ours, Path directory, long seed, int calls, UnaryOperator<Message> fault, String tokens) {
         String replay = "-Dtest=MultiUserTest -Dcairn.seed=" + seed + " -Dcairn.calls=" + calls;
         try (ServerPair servers = ServerPair.start(ours, directory, "--bcrypt-cost=4", tokens);
-                MultiUserRun run = new MultiUserRun(seed, replay, servers.ours(), servers.real(), fault)) {
+                MultiUserRun run =
+                        new MultiUserRun(seed, replay, servers.ours(), servers.real(), fault, tokens.contains("jwt"))) {
             try {
                 run.run(calls);
             } catch (AssertionError e) {

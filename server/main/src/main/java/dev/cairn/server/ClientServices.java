@@ -110,7 +110,7 @@ final class ClientServices {
         ServerServiceDefinition lease = guarded(store.lease());
         AuthService auth = logins.service(replication, stateMachine.headers(), resources.tracing, store.proposer());
         // Locks and elections have no permission checks of their own: they call the guarded services as their caller.
-        var local = new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), renewals);
+        var local = new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), access, renewals);
         return List.of(
                 kv,
                 watch,

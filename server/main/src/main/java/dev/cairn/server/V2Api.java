@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
+import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.thread.Duty;
@@ -79,9 +80,9 @@ final class V2Api implements Extension {
                 replication.reads(),
                 core.accessControl().withinMemory(replication.internalProposer()),
                 Clock.systemDefaultZone());
-        StoreServices store =
-                StoreServices.of(resources, core, core.accessControl().rootAccess());
-        services = new LocalCalls.Services(List.of(store.kv(), store.watch(), store.lease()), v3.renewals());
+        Access asRoot = core.accessControl().rootAccess();
+        StoreServices store = StoreServices.of(resources, core, asRoot);
+        services = new LocalCalls.Services(List.of(store.kv(), store.watch(), store.lease()), asRoot, v3.renewals());
         pages = new KeyHandlers(
                 Long.toHexString(replication.cluster().identity().clusterId()),
                 (request, asked) -> requesters.permits(request, asked.recursive()),

@@ -658,10 +658,11 @@ class AuthWireTest {
         auth(rootSigned).roleAdd(AuthRoleAddRequest.newBuilder().setName("r2").build());
         assertRefused(EtcdError.AUTH_OLD_REVISION, () -> kv(signed).put(put("b").build()));
         assertRefused(EtcdError.AUTH_OLD_REVISION, () -> kv(signed).range(range("b", "")));
-        // The role root makes a token valid at any revision. A deleted user is unknown.
+        // Administration does not depend on the revision, but the token of a deleted user is invalid.
         auth(rootSigned)
                 .userDelete(AuthUserDeleteRequest.newBuilder().setName("alice").build());
-        assertRefused(EtcdError.USER_NOT_FOUND, () -> auth(signed).userList(AuthUserListRequest.getDefaultInstance()));
+        assertRefused(
+                EtcdError.INVALID_AUTH_TOKEN, () -> auth(signed).userList(AuthUserListRequest.getDefaultInstance()));
         assertThat(auth(rootSigned)
                         .userList(AuthUserListRequest.getDefaultInstance())
                         .getUsersList())

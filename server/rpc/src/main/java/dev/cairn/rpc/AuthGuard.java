@@ -18,6 +18,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import java.util.ArrayDeque;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,10 +26,16 @@ import org.jspecify.annotations.Nullable;
  * arrival: the service receives a request only if it is permitted. New methods are covered automatically, and a method
  * without a row in the table cannot be served. Methods whose permissions depend on the keys in the request check them
  * themselves, after they have waited for their turn; they are left unchanged here.
+ *
+ * <p>Every method that streams its responses is also checked again after each change of users or roles, and is cut off
+ * if its request would be refused then.
  */
 public final class AuthGuard {
     /** The package whose methods the table lists. */
     private static final String LISTED = KVGrpc.SERVICE_NAME.substring(0, KVGrpc.SERVICE_NAME.lastIndexOf('.') + 1);
+
+    /** Streams of many requests. They end a single watcher, and check each renewal, by themselves. */
+    private static final Set<Operation> SELF_REVIEWING = Set.of(Operation.WATCH, Operation.LEASE_KEEP_ALIVE);
 
     private AuthGuard() {}
 
@@ -53,10 +60,16 @@ public final class AuthGuard {
                         || AdminGrpc.SERVICE_NAME.equals(descriptor.getServiceName()))) {
             throw new IllegalStateException("no permission is defined for " + descriptor.getFullMethodName());
         }
-        if (operation == null || !operation.isCheckedOnArrival()) {
+        if (operation == null) {
             return method;
         }
-        ServerCallHandler<Q, R> handler = method.getServerCallHandler();
+        ServerCallHandler<Q, R> handler =
+                descriptor.getType().serverSendsOneMessage() || SELF_REVIEWING.contains(operation)
+                        ? method.getServerCallHandler()
+                        : ReviewedStream.around(method.getServerCallHandler(), access, operation);
+        if (!operation.isCheckedOnArrival()) {
+            return method.withServerCallHandler(handler);
+        }
         return method.withServerCallHandler(
                 (call, metadata) -> new Checked<>(access, operation, call, handler.startCall(call, metadata)));
     }

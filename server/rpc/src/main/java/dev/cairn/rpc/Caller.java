@@ -12,6 +12,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.net.SocketAddress;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,20 @@ public final class Caller {
     /** A context for inner calls that do not belong to a client's call, with the credentials to use. */
     public static Context inContext(Credentials credentials) {
         return Context.ROOT.withValue(CURRENT, new Caller(credentials));
+    }
+
+    /**
+     * A context for the inner calls of the current call, which may go on after its token has expired. It is not
+     * cancelled with that call, because cleanup calls must still work then.
+     */
+    public static Context forInnerCalls() {
+        Caller outer = current();
+        return Context.current().fork().withValue(CURRENT, new Caller(outer.credentials.lasting(), outer.connection));
+    }
+
+    /** The credentials of the caller in a context that has one. */
+    public static Credentials credentialsIn(Context context) {
+        return Objects.requireNonNull(CURRENT.get(context), "caller").credentials;
     }
 
     /** The event loop of the call's connection. */

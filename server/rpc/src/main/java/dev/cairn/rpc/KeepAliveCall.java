@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One keep-alive stream: one response per request, in order. While a renewal has to wait, up to
  * {@value #READ_AHEAD_MAX} further ones are read. On the leader their leases are extended at once, so that they do not
- * expire in the queue. A follower forwards the next ones as {@link EarlyRenewals}. Thread-safe.
+ * expire in the queue. A follower forwards the next ones as {@link EarlyRenewals}. Each renewal needs the
+ * current permissions of the user, but only the first needs a token that has not expired. Thread-safe.
  */
 final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     private static final int READ_AHEAD_MAX = 1024;
@@ -75,7 +76,7 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
         this.renewals = renewals;
         this.headers = headers;
         this.access = access;
-        this.caller = Caller.current().credentials();
+        this.caller = Caller.current().credentials().lasting();
         this.call = call;
         call.disableAutoRequest();
         call.request(1);

@@ -6,6 +6,7 @@ import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.access.Access;
+import dev.cairn.member.access.Grant;
 import dev.cairn.member.api.Completion;
 import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.mvcc.KeyRange;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code etcdserverpb.Watch}: connects each client's stream with the watch hub. A stream is confined to the event loop
  * of its connection: requests, readiness events and the hub's tasks run there, one at a time.
+ *
+ * <p>A watcher whose user may no longer read its range is cancelled. If the login itself is gone, the whole stream
+ * ends, because its token cannot be replaced. No event that is written after such a change is sent.
  */
 public final class WatchService {
     private static final String AUDIT_BLOCKED = "rpc error: code = Unavailable desc = " + EtcdError.AUDIT_BLOCKED_TEXT;
@@ -74,6 +78,7 @@ public final class WatchService {
         private final Caller caller;
         private final @Nullable AuditedCall<?, ?> audit = AuditInterceptor.WATCHES.get();
         private final WatchStream stream;
+        private final Grant grant;
         private final WatcherAdmission.Share held;
         private final ClientTable.@Nullable Client client = ClientMeter.ofCurrentStream();
         private int countedWatchers;
@@ -86,6 +91,8 @@ public final class WatchService {
             call.disableAutoRequest();
             held = hub.admission().newShare(caller.connection());
             stream = hub.open(this);
+            grant = access.follow(caller.credentials(), this::review);
+            call.setOnCloseHandler(grant::close);
             call.setOnReadyHandler(this::ready);
             call.setOnCancelHandler(this::release);
             takeNext();
@@ -123,7 +130,37 @@ public final class WatchService {
             });
         }
 
+        private void review(Grant.Review review) {
+            if (ended || stream.watcherCount() == 0) {
+                return;
+            }
+            if (review.lacksLogin()) {
+                release();
+                Calls.refuse(
+                        call,
+                        Status.UNAVAILABLE
+                                .withDescription(EtcdError.LOGIN_ENDED_TEXT)
+                                .asRuntimeException());
+            } else {
+                stream.revoke(review::mayWatch, reasonOf(EtcdError.PERMISSION_DENIED));
+                held.shrinkTo(stream.watcherBytes());
+                takeNext();
+            }
+        }
+
+        @Override
+        public boolean permits(KeyRange range) {
+            return !grant.isReviewDue() || grant.review().mayWatch(range);
+        }
+
         private void serve(WatchRequest request) {
+            // A review may have run since the request was checked, while it waited for the audit.
+            EtcdError lost = request.hasCreateRequest() ? grant.review().refusal(Operation.WATCH, request) : null;
+            if (lost != null) {
+                countOutcome(request, lost.status());
+                refuse(request, reasonOf(lost));
+                return;
+            }
             if (request.hasCreateRequest() && !held.tryTake(stream.bytesToCreate(request.getCreateRequest()))) {
                 countOutcome(request, Status.RESOURCE_EXHAUSTED.withDescription(NO_ROOM));
                 refuse(request, NO_ROOM);
@@ -255,6 +292,7 @@ public final class WatchService {
 
         private void release() {
             ended = true;
+            grant.close();
             stream.close();
             held.shrinkTo(0);
             countWatchers();

@@ -64,15 +64,17 @@ class AuthGuardTest {
     }
 
     @Test
-    void shouldGuardOnlyMethodsCheckedOnArrival() {
+    void shouldGuardOnlyStreamsAndMethodsCheckedOnArrival() {
         ServerServiceDefinition kv = new KVGrpc.KVImplBase() {}.bindService();
         ServerServiceDefinition guardedKv = AuthGuard.of(kv, access);
-        for (String open : List.of("Range", "Put", "DeleteRange", "Txn", "RangeStream")) {
+        for (String open : List.of("Range", "Put", "DeleteRange", "Txn")) {
             assertThat(handler(guardedKv, "etcdserverpb.KV/" + open))
                     .as(open)
                     .isSameAs(handler(kv, "etcdserverpb.KV/" + open));
         }
         assertThat(handler(guardedKv, "etcdserverpb.KV/Compact")).isNotSameAs(handler(kv, "etcdserverpb.KV/Compact"));
+        assertThat(handler(guardedKv, "etcdserverpb.KV/RangeStream"))
+                .isNotSameAs(handler(kv, "etcdserverpb.KV/RangeStream"));
         ServerServiceDefinition maintenance = new MaintenanceGrpc.MaintenanceImplBase() {}.bindService();
         ServerServiceDefinition guarded = AuthGuard.of(maintenance, access);
         for (ServerMethodDefinition<?, ?> method : maintenance.getMethods()) {

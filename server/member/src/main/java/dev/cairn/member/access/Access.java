@@ -37,6 +37,9 @@ import org.slf4j.LoggerFactory;
  * credentials. First, a token may have been created by an entry that this member has yet to apply; the call then waits
  * until the member has caught up, and fails with INVALID_AUTH_TOKEN if the token is still unknown. Second, a check that
  * depends on the keys attached to a lease waits until they are known after a start.
+ *
+ * <p>A token of any kind is refused once its user has been deleted or has got another password. A stream that goes on
+ * after its check needs a {@link Grant}.
  */
 public final class Access {
     private static final Logger LOG = LoggerFactory.getLogger(Access.class);
@@ -96,7 +99,7 @@ public final class Access {
         }
         // Read before the token is looked up, because tokens are assigned before the applied index is published.
         long appliedIndex = status.appliedIndex();
-        AuthInfo who = tokens.identityOf(token, now.revision(), System.nanoTime());
+        AuthInfo who = identityOf(caller, now, caller.isLasting());
         if (who != null) {
             then.complete(who);
         } else if (tokens.indexOf(token) > appliedIndex) {
@@ -106,16 +109,53 @@ public final class Access {
         }
     }
 
+    /**
+     * Returns the caller's identity: NONE when it presents none, and null when its token is invalid or revoked.
+     *
+     * @param lasting whether a token that has been accepted for this call counts even if it has expired since
+     */
+    @Nullable
+    AuthInfo identityOf(Credentials caller, AuthSnapshot now, boolean lasting) {
+        String token = caller.token();
+        if (token == null) {
+            return ofCertificate(caller, now);
+        }
+        AuthInfo earlier = lasting ? caller.login : null;
+        if (earlier != null) {
+            // The revision of a login is ahead if it was made on a member that is ahead.
+            return now.hasRevoked(earlier)
+                    ? null
+                    : new AuthInfo(earlier.username(), Math.max(earlier.revision(), now.revision()));
+        }
+        AuthInfo who = tokens.identityOf(token, now.revision(), System.nanoTime());
+        if (who == null || !tokens.provesPassword()) {
+            return who;
+        }
+        if (now.hasRevoked(who)) {
+            return null;
+        }
+        caller.login = who;
+        return who;
+    }
+
+    /**
+     * Follows the access of a stream until the grant is closed.
+     *
+     * @param owner ends what the review refuses; called on the executor of the credentials
+     */
+    public Grant follow(Credentials caller, Consumer<Grant.Review> owner) {
+        Grant grant = new Grant(this, store, authorizer, caller, owner);
+        grant.open();
+        return grant;
+    }
+
     /** The user that the credentials prove at this moment; empty for none. */
     public String nameOf(Credentials caller) {
         AuthSnapshot now = store.snapshot();
         if (!now.isEnabled()) {
             return "";
         }
-        String token = caller.token();
-        AuthInfo who = token == null
-                ? ofCertificate(caller, now)
-                : tokens.identityOf(token, now.revision(), System.nanoTime());
+        AuthInfo who = identityOf(caller, now, caller.isLasting());
         return who == null ? "" : who.username();
     }
 

@@ -12,4 +12,9 @@ public final class RootTokens extends NoTokens {
     public AuthInfo identityOf(String token, long revision, long nowNanos) {
         return new AuthInfo(AuthSnapshot.ROOT, revision);
     }
+
+    @Override
+    public boolean provesPassword() {
+        return false;
+    }
 }

@@ -49,6 +49,11 @@ public interface TokenProvider {
     @Nullable
     AuthInfo identityOf(String token, long revision, long nowNanos);
 
+    /** Whether a token stands for its user's password, and so ends with it. */
+    default boolean provesPassword() {
+        return true;
+    }
+
     /**
      * The index of the entry that creates the token, which this member must have applied to know it; -1 when there is
      * none.

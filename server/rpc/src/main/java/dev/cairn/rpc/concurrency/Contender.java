@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A call that fails or is cancelled deletes its key. Calls with the same lease share one key, so if one of them
  * deletes it, the other fails because its session has expired. A key that existed before the call and was the oldest
- * one is kept: another call may have reported that it holds the lock or the leadership.
+ * one is kept: another call may have reported that it holds the lock or the leadership. A waiting call fails when its
+ * caller loses the permission for its key. It cannot delete the key then, which stays until its lease ends.
  *
  * <p>Confined to the event loop of the call. Its memory is bounded by the requests, and it exists as long as its call.
  *
@@ -41,6 +42,7 @@ abstract class Contender<R> {
     private final Reply<R> reply;
     private State state = State.OPENING;
     private @Nullable PredecessorWait predecessors;
+    private Runnable stopFollowing = () -> {};
     private boolean created;
 
     /** The lease, once it is granted. */
@@ -99,6 +101,7 @@ abstract class Contender<R> {
     final void await() {
         state = State.WAITING;
         session.keepAlive(lease);
+        stopFollowing = calls.followPermission(key, this::giveUp);
         predecessors = new PredecessorWait(calls, name, revision - 1, this::verify, this::giveUp);
         predecessors.findPredecessor();
     }
@@ -187,6 +190,7 @@ abstract class Contender<R> {
     private void over() {
         state = State.OVER;
         session.close();
+        stopFollowing.run();
         if (predecessors != null) {
             predecessors.cancel();
         }

@@ -1,6 +1,10 @@
 package dev.cairn.rpc.concurrency;
 
+import com.google.protobuf.ByteString;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.access.Grant;
 import dev.cairn.member.thread.DelayedTasks;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
@@ -35,22 +39,23 @@ public final class LocalCalls implements MemberCalls {
     /** The services for inner calls of all callers. Thread-safe. */
     public static final class Services {
         private final MethodTable methods;
+        private final Access access;
         private final DelayedTasks renewals;
 
         /**
          * @param services without interceptors: the outer call has passed them already, and its context identifies the
          *     caller
+         * @param access with which those services check their callers
          */
-        public Services(List<ServerServiceDefinition> services, DelayedTasks renewals) {
+        public Services(List<ServerServiceDefinition> services, Access access, DelayedTasks renewals) {
+            this.access = access;
             this.renewals = renewals;
             this.methods = new MethodTable(services);
         }
 
         /** Creates inner calls for the call that the current thread is processing. */
         public MemberCalls ofCurrentCaller() {
-            // A forked context, because cleanup calls must still work after the outer call was cancelled.
-            return new LocalCalls(
-                    this, Caller.current().eventLoop(), Context.current().fork());
+            return new LocalCalls(this, Caller.current().eventLoop(), Caller.forInnerCalls());
         }
     }
 
@@ -94,6 +99,19 @@ public final class LocalCalls implements MemberCalls {
         Keeper keeper = new Keeper(lease);
         keeper.renewLater();
         return keeper::stop;
+    }
+
+    @Override
+    public Runnable followPermission(ByteString key, Consumer<Status> lost) {
+        Grant grant = services.access.follow(Caller.credentialsIn(context), review -> {
+            EtcdError refusal = review.refusalToWrite(key);
+            if (refusal != null) {
+                lost.accept(refusal.status());
+            }
+        });
+        // The permission may have been lost since the key was written.
+        grant.reviewLater();
+        return grant::close;
     }
 
     /** May be called on any thread. Returns false if the event loop has stopped, and with it the outer call. */

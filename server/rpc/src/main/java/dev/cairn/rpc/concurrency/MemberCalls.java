@@ -1,9 +1,11 @@
 package dev.cairn.rpc.concurrency;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.function.Consumer;
 
 /**
  * The calls that an outer call makes to its own member, with the permissions of its caller. Confined to the event loop
@@ -21,6 +23,9 @@ public interface MemberCalls {
      * as scheduled.
      */
     Runnable keepAlive(long lease);
+
+    /** Reports when the caller may no longer write the key, until the returned task is run. */
+    Runnable followPermission(ByteString key, Consumer<Status> lost);
 
     /** A running watch. */
     interface Watch {

@@ -13,6 +13,7 @@ import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.proto.v3electionpb.LeaderResponse;
 import io.grpc.Status;
 import java.util.ArrayDeque;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +26,10 @@ import org.jspecify.annotations.Nullable;
  * following  watches the leader's key              put: sends it;  deleted -> looking
  * </pre>
  *
- * <p>If compaction overtakes a new watch, the call starts again with looking. If the caller may not read the keys, the
- * stream ends without an error, as in etcd. For a slow client the events of one watch response are queued at most: the
- * next response is requested after they have been sent.
+ * <p>If compaction overtakes a new watch, the call starts again with looking. If the caller may not read the keys at the
+ * start, the stream ends without an error, as in etcd. If it loses its access later, the stream ends with the reason.
+ * For a slow client the events of one watch response are queued at most: the next response is requested after they have
+ * been sent.
  *
  * <p>Confined to the event loop of the call.
  */
@@ -42,6 +44,12 @@ final class ObserveCall {
         void end(Status status);
     }
 
+    private static final Set<String> LOST_ACCESS = Set.of(
+            EtcdError.PERMISSION_DENIED.message(),
+            EtcdError.INVALID_AUTH_TOKEN.message(),
+            EtcdError.USER_EMPTY.message(),
+            EtcdError.LOGIN_ENDED_TEXT);
+
     private final MemberCalls calls;
     private final ByteString name;
     private final Output output;
@@ -51,6 +59,7 @@ final class ObserveCall {
     private @Nullable Runnable next;
 
     private MemberCalls.@Nullable Watch watch;
+    private boolean permitted;
     private boolean ended;
 
     ObserveCall(MemberCalls calls, ByteString name, Output output) {
@@ -84,6 +93,7 @@ final class ObserveCall {
         if (ended) {
             return;
         }
+        permitted = true;
         ResponseHeader header = response.getHeader();
         if (response.getKvsCount() == 0) {
             RangeRequest all = Keys.contenders(name).build();
@@ -192,7 +202,8 @@ final class ObserveCall {
             cancel();
             // etcd reports only that the member stops, and otherwise ends the stream normally. It never lacks room.
             boolean reported = EtcdError.STOPPED.message().equals(reason.getDescription())
-                    || reason.getCode() == Status.Code.RESOURCE_EXHAUSTED;
+                    || reason.getCode() == Status.Code.RESOURCE_EXHAUSTED
+                    || (permitted && LOST_ACCESS.contains(String.valueOf(reason.getDescription())));
             output.end(reported ? reason : Status.OK);
         }
     }

@@ -16,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /** A member whose responses the test provides, one after the other. */
 final class FakeCalls implements MemberCalls {
@@ -29,6 +30,11 @@ final class FakeCalls implements MemberCalls {
     final ArrayDeque<Call> asked = new ArrayDeque<>();
     final List<FakeWatch> watches = new ArrayList<>();
     final List<Long> kept = new ArrayList<>();
+
+    @Override
+    public Runnable followPermission(ByteString key, Consumer<Status> lost) {
+        return () -> {};
+    }
 
     @Override
     @SuppressWarnings("unchecked") // Requests and responses of all methods are messages.

@@ -2,8 +2,16 @@ package dev.cairn.rpc.concurrency;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.RequestAuthorizer;
+import dev.cairn.auth.UserTokens;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.access.TokenProviders;
+import dev.cairn.member.api.NoLeaseKeys;
+import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.thread.DelayedTasks;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
@@ -120,7 +128,15 @@ class LocalCallsTest {
 
     /** Creates the inner calls of an outer call, whose context contains the caller and is cancelled afterwards. */
     private void begin(ServerServiceDefinition watch) {
-        LocalCalls.Services services = new LocalCalls.Services(List.of(leases.bindService(), watch), renewals);
+        Access access = new Access(
+                new AuthStore(new MemoryTables(), UserTokens.STATELESS),
+                TokenProviders.none(),
+                new RequestAuthorizer(new NoLeaseKeys()),
+                new StatusBoard(1, () -> 0, NanoClock.SYSTEM),
+                read -> read.complete(0L),
+                (executor, then) -> then.complete(true),
+                false);
+        LocalCalls.Services services = new LocalCalls.Services(List.of(leases.bindService(), watch), access, renewals);
         Context.CancellableContext outer =
                 Context.current().withValue(WHO, "somebody").withCancellation();
         outer.run(() -> {
