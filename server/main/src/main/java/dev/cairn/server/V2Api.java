@@ -35,6 +35,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * etcd's v2 API on this member. Requests for keys become calls to the same services that clients call. They are made as
@@ -90,7 +91,7 @@ final class V2Api implements Extension {
                 this::v3,
                 clocks);
         sweeper = new ExpiredDirectorySweeper(
-                this::mayHaveToSweep, () -> v3(MoreExecutors.newSequentialExecutor(readers)), clocks);
+                this::mayHaveToSweep, () -> v3(MoreExecutors.newSequentialExecutor(readers), () -> true), clocks);
     }
 
     /** Adds the audit of the v2 API to a handler. */
@@ -121,8 +122,8 @@ final class V2Api implements Extension {
     }
 
     /** The store for one request, which continues on the executor. That must run one task at a time, in order. */
-    private V3Store v3(Executor executor) {
-        Credentials root = new Credentials(ROOT_TOKEN, null, executor);
+    private V3Store v3(Executor executor, BooleanSupplier permitted) {
+        Credentials root = new Credentials(ROOT_TOKEN, null, executor).onlyWhile(permitted);
         MemberCalls[] calls = new MemberCalls[1];
         Caller.inContext(root)
                 .withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended))

@@ -49,9 +49,11 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Iterator;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -498,6 +500,12 @@ class LostAccessTest {
         return response.body().iterator();
     }
 
+    private HttpRequest.Builder v2(String user, String target) {
+        byte[] login = (user + ":" + PASSWORD).getBytes(StandardCharsets.UTF_8);
+        return request("/v2/keys" + target)
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+    }
+
     @Test
     void shouldEndAWatchOfTheGateway() throws Exception {
         start("simple");
@@ -508,5 +516,35 @@ class LostAccessTest {
         deleteUser("alice");
         put("a", "secret");
         assertThat(watch.next()).contains(EtcdError.LOGIN_ENDED_TEXT);
+    }
+
+    @Test
+    void shouldEndWaitsOfTheV2Api() throws Exception {
+        startOpen("simple", 600);
+        String wait = "/own/a?wait=true&stream=true";
+        grant("alice", Permission.Type.READWRITE, "/_cairn/v2/keys/own/", "/_cairn/v2/keys/own0");
+        addUser("changed", "alice");
+        addUser("kept", "alice");
+        Iterator<String> anonymous = lines(request("/v2/keys" + wait));
+        enable();
+        Iterator<String> demoted = lines(v2("alice", wait));
+        Iterator<String> changed = lines(v2("changed", wait));
+        Iterator<String> kept = lines(v2("kept", wait));
+
+        revokeRole("alice", "alice");
+        auth().userChangePassword(passwordChange("changed", "other"));
+        // The member reads the keys of v2 as root.
+        auth().userChangePassword(passwordChange("root", "other"));
+        http.send(
+                v2("kept", "/own/a")
+                        .header("Content-Type", "application/x-www-form-urlencoded")
+                        .PUT(HttpRequest.BodyPublishers.ofString("value=secret"))
+                        .build(),
+                HttpResponse.BodyHandlers.discarding());
+
+        assertThat(kept.next()).contains("secret");
+        assertThat(anonymous).isExhausted();
+        assertThat(demoted).isExhausted();
+        assertThat(changed).isExhausted();
     }
 }

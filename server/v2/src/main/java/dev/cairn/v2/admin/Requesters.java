@@ -21,6 +21,7 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -162,16 +163,23 @@ public final class Requesters {
 
     /**
      * Whether a request for keys is permitted. As in etcd 3.4, the path is checked as it was sent, including a trailing
-     * slash.
+     * slash. The result can be asked again while the request waits. It is false once the password has been changed.
      *
      * @param recursive whether everything below the path is accessed as well
      */
-    public CompletionStage<Boolean> permits(HttpRequest request, boolean recursive) {
+    public CompletionStage<BooleanSupplier> permits(HttpRequest request, boolean recursive) {
         String path = request.path().startsWith(KEYS) ? request.path().substring(KEYS.length()) : request.path();
         boolean write = !request.isGetOrHead();
+        boolean byPassword = nameIn(request) != null;
         return identify(request)
-                .thenApply(who -> mayAccess(who, path, write, recursive))
-                .exceptionally(failure -> false);
+                .<BooleanSupplier>thenApply(
+                        who -> () -> !(byPassword && isRevoked(who)) && mayAccess(who, path, write, recursive))
+                .exceptionally(failure -> () -> false);
+    }
+
+    private boolean isRevoked(Requester who) {
+        AuthSnapshot now = store.snapshot();
+        return now.isEnabled() && now.hasRevoked(who.identity());
     }
 
     /**

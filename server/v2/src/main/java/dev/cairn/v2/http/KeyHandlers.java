@@ -20,7 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,14 +37,17 @@ public final class KeyHandlers {
     private final String clusterId;
     private final KeyAccess access;
     private final KeyOperations operations;
-    private final Function<Executor, V3Store> store;
+    private final BiFunction<Executor, BooleanSupplier, V3Store> store;
 
-    /** @param store creates the store for one request, whose results are delivered on the executor */
+    /**
+     * @param store creates the store for one request, whose results are delivered on the executor, and whose watches
+     *     end when the request is no longer permitted
+     */
     public KeyHandlers(
             String clusterId,
             KeyAccess access,
             KeyOperations operations,
-            Function<Executor, V3Store> store,
+            BiFunction<Executor, BooleanSupplier, V3Store> store,
             Clocks clocks) {
         this.keys = new KeysApi(clocks);
         this.operations = operations;
@@ -82,15 +86,16 @@ public final class KeyHandlers {
         connection.whenLost(() -> lost.complete(null));
         return access.permits(request, asked)
                 .thenComposeAsync(
-                        permitted -> permitted
-                                ? serve(asked, connection, lost)
+                        permitted -> permitted.getAsBoolean()
+                                ? serve(asked, permitted, connection, lost)
                                 : CompletableFuture.completedFuture(whole(KeysApi.refused(
                                         new V2Error(ErrorCode.UNAUTHORIZED, "Insufficient credentials", 0)))),
                         connection.eventLoop());
     }
 
-    private CompletionStage<HttpResponse> serve(KeyRequest asked, HttpConnection connection, CompletionStage<?> lost) {
-        V3Store v3 = store.apply(connection.eventLoop());
+    private CompletionStage<HttpResponse> serve(
+            KeyRequest asked, BooleanSupplier permitted, HttpConnection connection, CompletionStage<?> lost) {
+        V3Store v3 = store.apply(connection.eventLoop(), permitted);
         lost.thenRun(v3::abandon);
         return keys.serve(asked, v3).handle((reply, failure) -> {
             if (failure != null) {
