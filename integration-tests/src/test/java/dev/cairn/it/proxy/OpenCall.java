@@ -54,10 +54,14 @@ final class OpenCall<Q, R> {
         return next();
     }
 
+    static boolean isEnd(String received) {
+        return received.startsWith(END);
+    }
+
     /** Skips the remaining responses, and returns the status. */
     String end() throws InterruptedException {
         String next = next();
-        while (!next.startsWith(END)) {
+        while (!isEnd(next)) {
             next = next();
         }
         return next;

@@ -45,7 +45,7 @@ import java.util.regex.Pattern;
 final class OutlivingStreams {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private static final Pattern JSON_FIELDS = Pattern.compile("\"(value|code|message)\":[^,}]*");
+    private static final Pattern JSON_FIELDS = Pattern.compile("\"(value|code|message|cancel_reason)\":[^,}]*");
 
     private final ServerProcess server;
     private final Accounts accounts;
@@ -78,7 +78,11 @@ final class OutlivingStreams {
         assertThat(call.next()).contains("created").doesNotContain("canceled");
         return () -> {
             put(key, "later");
-            return List.of(call.next(), progress ? call.ask(ask) : "", call.ask(cancel), call.ask(create));
+            String first = call.next();
+            if (OpenCall.isEnd(first) || first.contains("canceled")) {
+                return List.of(first);
+            }
+            return List.of(first, progress ? call.ask(ask) : "", call.ask(cancel), call.ask(create));
         };
     }
 
@@ -119,7 +123,7 @@ final class OutlivingStreams {
             put(name + "/1", "later");
             String proclaimed = call.next();
             delete(name + "/1");
-            return List.of(proclaimed, call.next());
+            return OpenCall.isEnd(proclaimed) ? List.of(proclaimed) : List.of(proclaimed, call.next());
         };
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.proxy.Accounts.Loss;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -29,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Goal: a call that outlives its token, password, permission, role or user continues and ends as in etcd. Method: a
- * user opens each kind of long call, loses something, and continues the calls. Both servers must tell it the same.
+ * Goal: a long call ends with its password, permission, role or user, but outlives its token. Method: a user opens each
+ * kind of long call, loses something, and continues the calls. If it loses nothing, it must see the same as with etcd.
  */
 @Tag("oracle")
 @Timeout(400)
@@ -48,22 +49,36 @@ class OutlivingStreamsTest {
 
     private record Plan(String tokens, Duration ttl, List<String> routes, List<Loss> losses) {}
 
+    private record Seen(Loss loss, String route, String call, List<String> responses) {
+        /** The proxy sends each renewal as a new call, which needs a valid token. */
+        boolean isProxiedRenewal() {
+            return route.equals(GRPC_PROXY) && call.startsWith("keep-alive");
+        }
+    }
+
     @AfterEach
     void stop() {
         stops.forEach(Runnable::run);
     }
 
     @Test
-    void shouldOutliveAPasswordAndARole() throws Exception {
-        compare(new Plan("simple", LONG_TTL, List.of(DIRECT, GRPC_PROXY), List.of(Loss.PASSWORD, Loss.ROLE)));
+    void shouldEndWithAPasswordAndARole() throws Exception {
+        assertEnded(new Plan("simple", LONG_TTL, List.of(DIRECT, GRPC_PROXY), List.of(Loss.PASSWORD, Loss.ROLE)));
+    }
+
+    @Test
+    void shouldGoOnAsInEtcdIfNothingIsLost() throws Exception {
+        Plan plan = new Plan("simple", LONG_TTL, List.of(DIRECT, GRPC_PROXY), List.of(Loss.NOTHING));
+        List<Seen> expected = new Side(plan, true).run();
+        assertThat(new Side(plan, false).run()).containsExactlyElementsOf(expected);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"simple", "jwt"})
     @Tag("long")
     @Tag("comparisons")
-    void shouldOutliveEachLossOnEachRoute(String tokens) throws Exception {
-        compare(new Plan(tokens, LONG_TTL, ROUTES, List.of(Loss.values())));
+    void shouldEndWithEachLossOnEachRoute(String tokens) throws Exception {
+        assertEnded(new Plan(tokens, LONG_TTL, ROUTES, List.of(Loss.PASSWORD, Loss.PERMISSION, Loss.ROLE, Loss.USER)));
     }
 
     @ParameterizedTest
@@ -71,12 +86,40 @@ class OutlivingStreamsTest {
     @Tag("long")
     @Tag("comparisons")
     void shouldOutliveTheTokenOnEachRoute(String tokens) throws Exception {
-        compare(new Plan(tokens, SHORT_TTL, ROUTES, List.of(Loss.NOTHING)));
+        assertContinued(new Plan(tokens, SHORT_TTL, ROUTES, List.of(Loss.NOTHING)));
+        assertContinued(new Plan(tokens, LONG_TTL, ROUTES, List.of(Loss.LOGIN)));
     }
 
-    private void compare(Plan plan) throws Exception {
-        List<String> expected = new Side(plan, true).run();
-        assertThat(new Side(plan, false).run()).containsExactlyElementsOf(expected);
+    private void assertEnded(Plan plan) throws Exception {
+        assertThat(new Side(plan, false).run()).allSatisfy(seen -> {
+            String first = seen.responses().get(0);
+            if (seen.loss() == Loss.PASSWORD || seen.loss() == Loss.USER) {
+                assertThat(first).containsAnyOf(EtcdError.INVALID_AUTH_TOKEN.message(), EtcdError.LOGIN_ENDED_TEXT);
+            } else if (seen.call().equals("keep-alive")) {
+                assertThat(first).as("a lease without keys needs no permission").isEqualTo("TTL 600");
+            } else if (plan.tokens().equals("jwt") && seen.isProxiedRenewal()) {
+                assertThat(first).contains(EtcdError.AUTH_OLD_REVISION.message());
+            } else {
+                assertThat(first).contains(EtcdError.PERMISSION_DENIED.message());
+            }
+        });
+    }
+
+    private void assertContinued(Plan plan) throws Exception {
+        assertThat(new Side(plan, false).run()).allSatisfy(seen -> {
+            String expected = switch (seen.call()) {
+                case "watch" -> "^\\[1 events";
+                case "JSON watch", "JSON observe" -> "\"value\"";
+                case "observe" -> "later, successor";
+                case "lock", "campaign" -> "won, 1 keys";
+                case "JSON lock" -> "^\\[200 ";
+                case "snapshot" -> "end: OK";
+                // As in etcd, it reports at its end that users or roles have changed.
+                case "range stream" -> seen.loss() == Loss.LOGIN ? EtcdError.AUTH_OLD_REVISION.message() : "end: OK";
+                default -> seen.isProxiedRenewal() ? "TTL 600|invalid auth token|auth store is old" : "TTL 600";
+            };
+            assertThat(seen.responses().toString()).containsPattern(expected);
+        });
     }
 
     /** One server with its proxies. */
@@ -116,17 +159,18 @@ class OutlivingStreamsTest {
             accounts = new Accounts(direct);
         }
 
-        List<String> run() throws Exception {
-            Map<String, Callable<List<String>>> calls = new LinkedHashMap<>();
-            List<String> seen = new ArrayList<>();
+        List<Seen> run() throws Exception {
+            List<Seen> seen = new ArrayList<>();
             for (Loss loss : plan.losses()) {
+                List<Callable<Seen>> calls = new ArrayList<>();
                 String user = loss.name();
                 accounts.addRole(user);
                 accounts.addUser(user, user);
                 accounts.addUser(user + "-admin", "root");
                 for (var route : routes.entrySet()) {
                     open(route.getKey(), route.getValue(), user)
-                            .forEach((kind, call) -> calls.put(route.getKey() + " " + kind, call));
+                            .forEach(
+                                    (kind, call) -> calls.add(() -> new Seen(loss, route.getKey(), kind, call.call())));
                 }
                 accounts.take(loss, user, user);
                 accounts.take(loss, user + "-admin", "root");
@@ -134,8 +178,8 @@ class OutlivingStreamsTest {
                     // A call that asked whether the token has expired would prolong it. etcd looks once a second.
                     Thread.sleep(SHORT_TTL.plusSeconds(3).toMillis());
                 }
-                for (var call : calls.entrySet()) {
-                    seen.add(loss + " " + call.getKey() + " " + call.getValue().call());
+                for (Callable<Seen> call : calls) {
+                    seen.add(call.call());
                 }
             }
             return seen;

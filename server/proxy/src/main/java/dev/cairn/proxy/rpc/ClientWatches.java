@@ -355,11 +355,11 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     }
 
     /** Ends the stream with an error; callable on any thread. */
-    void fail(EtcdError error) {
+    void fail(Status error) {
         caller.execute(() -> {
             if (!closed && !call.isCancelled()) {
                 release();
-                call.onError(error.asException());
+                call.onError(error.asRuntimeException());
             }
         });
     }

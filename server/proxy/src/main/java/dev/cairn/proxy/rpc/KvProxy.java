@@ -30,7 +30,7 @@ final class KvProxy extends KVGrpc.KVImplBase {
     private final RangeCache cache;
 
     KvProxy(Kv members, ProxyMetrics metrics, MemoryAccount cacheMemory) {
-        this.cache = new RangeCache(cacheMemory);
+        this.cache = new RangeCache(cacheMemory, System::nanoTime);
         this.members = members;
         this.metrics = metrics;
         metrics.cacheKeysTotal.setSupplier(cache::size);

@@ -1,6 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.Channel;
@@ -72,6 +73,11 @@ final class LeaderMonitor implements UpstreamWatch.Listener {
     @Override
     public void onEnd(UpstreamWatch from, Status status) {
         if (closed) {
+            return;
+        }
+        if (EtcdError.LOGIN_ENDED_TEXT.equals(status.getDescription())) {
+            // Authentication has been enabled, which says nothing about the leader.
+            loop.execute(this::open);
             return;
         }
         lost = true;

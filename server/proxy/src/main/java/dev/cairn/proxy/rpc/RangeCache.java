@@ -8,6 +8,7 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -18,14 +19,15 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Caches range responses by request, for serializable reads. Thread-safe.
  *
  * <p>A write through the proxy invalidates the responses that it may change, and prevents pending ones from being
- * cached. Writes that bypass the proxy are not noticed: a response may then be outdated until it is removed for another
- * reason. Clients that request serializable reads accept this.
+ * cached. The proxy learns nothing of writes that bypass it, or of changes of users and roles. So a response is served
+ * only for {@link #LIFETIME} after it was requested; then a member checks the caller again.
  *
  * <p>Bounded by {@link #ENTRIES_MAX} responses and by its account; the least recently used response is evicted first. A
  * response of more than {@link #RESPONSE_BYTES_MAX} bytes is not cached. Pending responses are bounded by the calls in
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 final class RangeCache {
     static final int ENTRIES_MAX = 2048;
     static final int RESPONSE_BYTES_MAX = 1 << 20;
+
+    static final Duration LIFETIME = Duration.ofSeconds(3);
 
     /** Each operation is compared with all cached ranges, so a larger transaction invalidates all keys instead. */
     static final int TXN_OPERATIONS_MAX = 512;
@@ -54,11 +58,12 @@ final class RangeCache {
         }
     }
 
-    private record Entry(RangeResponse response, long bytes) {}
+    private record Entry(RangeResponse response, long bytes, long requestedNanos) {}
 
     /** A pending response. Its fields are guarded by the cache's lock. */
     final class Pending {
         private final CacheKey cacheKey;
+        private final long requestedNanos = nanoTime.getAsLong();
         private boolean changed;
 
         private Pending(CacheKey cacheKey) {
@@ -71,7 +76,7 @@ final class RangeCache {
             try {
                 pending.remove(this);
                 if (!changed) {
-                    put(cacheKey, response);
+                    put(cacheKey, response, requestedNanos);
                 }
             } finally {
                 lock.unlock();
@@ -109,11 +114,13 @@ final class RangeCache {
     private final Set<Pending> pending = new HashSet<>();
 
     private final MemoryAccount memory;
+    private final LongSupplier nanoTime;
 
     @GuardedBy("lock")
     private long compactedRevision;
 
-    RangeCache(MemoryAccount memory) {
+    RangeCache(MemoryAccount memory, LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
         this.memory = memory;
     }
 
@@ -132,7 +139,12 @@ final class RangeCache {
     RangeResponse get(RangeRequest request, String token) {
         lock.lock();
         try {
-            Entry entry = entries.get(cacheKey(request, token));
+            CacheKey cacheKey = cacheKey(request, token);
+            Entry entry = entries.get(cacheKey);
+            if (entry != null && nanoTime.getAsLong() - entry.requestedNanos() >= LIFETIME.toNanos()) {
+                remove(cacheKey);
+                return null;
+            }
             return entry == null ? null : entry.response();
         } finally {
             lock.unlock();
@@ -254,7 +266,7 @@ final class RangeCache {
     }
 
     @GuardedBy("lock")
-    private void put(CacheKey cacheKey, RangeResponse response) {
+    private void put(CacheKey cacheKey, RangeResponse response, long requestedNanos) {
         long size = (long) response.getSerializedSize()
                 + cacheKey.request().getSerializedSize()
                 + cacheKey.token().length();
@@ -266,7 +278,7 @@ final class RangeCache {
         }
         remove(cacheKey);
         long heapBytes = size + (long) KEY_VALUE_OVERHEAD_BYTES * response.getKvsCount();
-        entries.put(cacheKey, new Entry(response, heapBytes));
+        entries.put(cacheKey, new Entry(response, heapBytes, requestedNanos));
         memory.take(heapBytes);
         if (isCurrent(cacheKey)) {
             if (cacheKey.single()) {

@@ -27,7 +27,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Combines the client watchers of the same range into one watch on the members. Thread-safe.
+ * Combines the client watchers of the same range and token into one watch on the members. Watchers with different
+ * tokens share nothing, so the members know who receives each watch, and end it when that user loses its access.
+ * Thread-safe.
  *
  * <h2>Broadcasts</h2>
  *
@@ -43,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * <h2>Failures</h2>
  *
  * A watch that breaks is reopened at the same revision, so that watchers notice nothing unless that revision has been
- * compacted. If the members reject the caller for whom the watch was opened, this caller's watchers end, and the watch
- * is reopened on behalf of one of the remaining watchers.
+ * compacted. If the members then refuse the token, the streams of its watchers end as those of a member do, so that
+ * their clients log in again and resume.
  *
  * <h2>Bounds</h2>
  *
@@ -61,6 +63,11 @@ final class WatchHub {
     /** The heap of a broadcast with its stream to a member, without its keys. */
     private static final int BROADCAST_BYTES = 4 << 10;
 
+    private static final Set<String> OUTDATED_LOGIN = Set.of(
+            EtcdError.INVALID_AUTH_TOKEN.message(),
+            EtcdError.AUTH_OLD_REVISION.message(),
+            EtcdError.USER_EMPTY.message());
+
     private final Channel channel;
     private final EventLoop loop;
     private final @Nullable Namespace namespace;
@@ -71,9 +78,12 @@ final class WatchHub {
     private final Map<Range, List<Broadcast>> broadcasts = new HashMap<>();
     private final Map<Watcher, Broadcast> broadcastOf = new HashMap<>();
 
-    private record Range(ByteString key, ByteString end) {
-        static Range of(WatchCreateRequest request) {
-            return new Range(request.getKey(), request.getRangeEnd());
+    /** The keys of a watch, and the token with which they are read. */
+    private record Range(ByteString key, ByteString end, String token) {
+        static Range of(Watcher watcher) {
+            WatchCreateRequest request = watcher.request();
+            return new Range(
+                    request.getKey(), request.getRangeEnd(), watcher.caller().token());
         }
     }
 
@@ -144,7 +154,7 @@ final class WatchHub {
     }
 
     private void place(Watcher watcher) {
-        Range range = Range.of(watcher.request());
+        Range range = Range.of(watcher);
         List<Broadcast> same = broadcasts.computeIfAbsent(range, key -> new ArrayList<>());
         Broadcast chosen = null;
         for (Broadcast broadcast : same) {
@@ -168,7 +178,7 @@ final class WatchHub {
         private final Range range;
         private final Set<Watcher> receivers = new LinkedHashSet<>();
         private final Fragments fragments = new Fragments(memory.account(MemoryUse.RESPONSES));
-        private Caller caller;
+        private final Caller caller;
 
         /** The first revision that has not been delivered; 0 until the members have chosen the start revision. */
         private long next;
@@ -352,27 +362,19 @@ final class WatchHub {
         }
 
         private void canceled(WatchResponse response) {
-            List<Watcher> all = new ArrayList<>(receivers);
-            boolean refused = response.getCreated() && response.getCompactRevision() == 0;
+            boolean needsLogin = OUTDATED_LOGIN.contains(EtcdError.descriptionIn(response.getCancelReason()));
             List<Watcher> others = new ArrayList<>();
-            for (Watcher watcher : all) {
-                boolean untouched = refused
-                        ? !watcher.caller().token().equals(caller.token())
-                        : response.getCompactRevision() > 0 && watcher.next() >= response.getCompactRevision();
-                if (untouched) {
+            for (Watcher watcher : receivers) {
+                broadcastOf.remove(watcher);
+                if (response.getCompactRevision() > 0 && watcher.next() >= response.getCompactRevision()) {
                     others.add(watcher);
+                } else if (needsLogin && watcher.isCreated()) {
+                    watcher.end();
+                    watcher.stream().fail(Status.UNAVAILABLE.withDescription(EtcdError.LOGIN_ENDED_TEXT));
                 } else {
-                    receivers.remove(watcher);
-                    broadcastOf.remove(watcher);
                     watcher.sendCanceled(response);
                 }
             }
-            if (refused && !others.isEmpty()) {
-                caller = others.get(0).caller().shared();
-                open();
-                return;
-            }
-            others.forEach(broadcastOf::remove);
             receivers.clear();
             end();
             others.forEach(WatchHub.this::place);

@@ -27,7 +27,7 @@ final class WatchProxy extends WatchGrpc.WatchImplBase {
         ClientWatches stream = new ClientWatches(hub, kv, (ServerCallStreamObserver<WatchResponse>) responses, caller);
         stream.begin();
         if (caller.requiresLeader()) {
-            Runnable lost = () -> stream.fail(EtcdError.NO_LEADER);
+            Runnable lost = () -> stream.fail(EtcdError.NO_LEADER.status());
             Context.current().addListener(ended -> leader.forget(lost), Runnable::run);
             leader.whenLost(lost);
         }

@@ -76,6 +76,11 @@ final class Watcher {
         return request.getStartRevision() == 0 && !createdSent;
     }
 
+    /** Whether the client has been told that the watcher was created. */
+    boolean isCreated() {
+        return createdSent;
+    }
+
     long next() {
         return next;
     }

@@ -11,6 +11,7 @@ import dev.cairn.crypto.tls.DialTls;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -310,36 +311,70 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldWatchForTheOthersWhenOneIsNoLongerLetIn() throws Exception {
+    void shouldShareAWatchOnlyAmongWatchersWithTheSameToken() throws Exception {
         start(false);
-        Client gone = new Client("token", "old").watch(0);
-        FakeMember.Watch first = member().nextWatch();
-        assertThat(first.token()).isEqualTo("old");
-        first.created(10);
-        assertThat(gone.next().getCreated()).isTrue();
-        Client stays = new Client("token", "new").watch(0);
+        Client stays = new Client("token", "kept").watch(0);
+        FakeMember.Watch kept = member().nextWatch();
+        kept.created(10);
         assertThat(stays.next().getCreated()).isTrue();
+        Client same = new Client("token", "kept").watch(0);
+        assertThat(same.next().getCreated()).isTrue();
+        Client gone = new Client("token", "demoted").watch(0);
+        FakeMember.Watch demoted = member().nextWatch();
+        assertThat(demoted.token()).isEqualTo("demoted");
+        demoted.created(10);
+        assertThat(gone.next().getCreated()).isTrue();
+
+        demoted.answers()
+                .onNext(WatchResponse.newBuilder()
+                        .setHeader(FakeMember.header(11))
+                        .setCanceled(true)
+                        .setCancelReason("permission denied")
+                        .build());
+        assertThat(gone.next().getCancelReason()).isEqualTo("permission denied");
+        kept.answers().onNext(event(12));
+        assertThat(stays.next().getEventsCount()).isEqualTo(1);
+        assertThat(same.next().getEventsCount()).isEqualTo(1);
+        assertThat(gone.came).isEmpty();
+    }
+
+    @Test
+    void shouldLetAClientLogInAgainWhenItsTokenCannotReopenAWatch() throws Exception {
+        start(false);
+        Client client = new Client("token", "old").watch(0);
+        FakeMember.Watch first = member().nextWatch();
+        first.created(10);
+        assertThat(client.next().getCreated()).isTrue();
 
         first.fail(Status.UNAVAILABLE);
-        FakeMember.Watch second = member().nextWatch();
-        second.answers()
+        member().nextWatch()
+                .answers()
                 .onNext(WatchResponse.newBuilder()
                         .setHeader(FakeMember.header(11))
                         .setWatchId(-1)
                         .setCreated(true)
                         .setCanceled(true)
-                        .setCancelReason("invalid auth token")
+                        .setCancelReason("rpc error: code = Unauthenticated desc = etcdserver: invalid auth token")
                         .build());
-        WatchResponse end = gone.next();
-        assertThat(end.getCanceled()).isTrue();
-        assertThat(end.getCreated()).isFalse();
-        assertThat(end.getCancelReason()).isEqualTo("invalid auth token");
-        FakeMember.Watch third = member().nextWatch();
-        assertThat(third.token()).isEqualTo("new");
-        assertThat(third.request().getStartRevision()).isEqualTo(11);
-        third.created(11);
-        third.answers().onNext(event(12));
-        assertThat(stays.next().getEvents(0).getKv().getModRevision()).isEqualTo(12);
+        Status end = client.end();
+        assertThat(end.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(end.getDescription()).isEqualTo(EtcdError.LOGIN_ENDED_TEXT);
+    }
+
+    @Test
+    void shouldNotTakeTheEnablingOfAuthenticationForTheLossOfTheLeader() throws Exception {
+        start(false);
+        FakeMember.Watch leader = member().nextLeaderWatch();
+        leader.created(10);
+        Client wants = new Client("hasleader", "true").watch(0);
+        FakeMember.Watch watch = member().nextWatch();
+        watch.created(10);
+        assertThat(wants.next().getCreated()).isTrue();
+
+        leader.fail(Status.UNAVAILABLE.withDescription(EtcdError.LOGIN_ENDED_TEXT));
+        member().nextLeaderWatch();
+        watch.answers().onNext(event(11));
+        assertThat(wants.next().getEventsCount()).isEqualTo(1);
     }
 
     @Test

@@ -12,14 +12,16 @@ import dev.cairn.proto.mvccpb.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class RangeCacheTest {
     private static final ByteString NONE = ByteString.EMPTY;
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
+    private final AtomicLong now = new AtomicLong();
     private final RangeCache cache =
-            new RangeCache(MemoryPlan.ofProxy(256 << 20).account(MemoryUse.CACHE));
+            new RangeCache(MemoryPlan.ofProxy(256 << 20).account(MemoryUse.CACHE), now::get);
 
     private static ByteString bytes(String text) {
         return ByteString.copyFromUtf8(text);
@@ -46,6 +48,19 @@ class RangeCacheTest {
 
     private boolean knows(RangeRequest request) {
         return cache.get(request, "") != null;
+    }
+
+    @Test
+    void shouldServeAResponseOnlyForItsLifetimeFromTheRequest() {
+        for (RangeRequest request : List.of(range("a", "", 0), range("a", "b", 7))) {
+            RangeCache.Pending pending = cache.await(request, "");
+            now.addAndGet(RangeCache.LIFETIME.toNanos() - 1);
+            pending.take(response(1));
+            assertThat(knows(request)).isTrue();
+            now.incrementAndGet();
+            assertThat(knows(request)).isFalse();
+            assertThat(cache.size()).isZero();
+        }
     }
 
     @Test
@@ -147,7 +162,7 @@ class RangeCacheTest {
     void shouldDropWhatAWriteTouchesAndNothingElse() {
         Random random = new Random(11);
         for (int round = 0; round < 200; round++) {
-            RangeCache tried = new RangeCache(MemoryPlan.ofProxy(256 << 20).account(MemoryUse.CACHE));
+            RangeCache tried = new RangeCache(MemoryPlan.ofProxy(256 << 20).account(MemoryUse.CACHE), now::get);
             List<RangeRequest> filled = new ArrayList<>();
             for (int i = 0; i < 20; i++) {
                 RangeRequest request = random(random);
