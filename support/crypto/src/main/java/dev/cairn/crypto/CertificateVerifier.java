@@ -1,7 +1,6 @@
 package dev.cairn.crypto;
 
 import java.net.Socket;
-import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CertificateVerifier extends X509ExtendedTrustManager {
     private final Authorities authorities;
-    private final Revocations revoked;
+    private final Supplier<Revocations> revoked;
     private final AllowedNames allowed;
 
     /** Null in a verifier of clients. */
@@ -26,7 +25,7 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
 
     private CertificateVerifier(
             Authorities authorities,
-            Revocations revoked,
+            Supplier<Revocations> revoked,
             AllowedNames allowed,
             @Nullable Supplier<@Nullable String> serverName) {
         this.authorities = authorities;
@@ -37,7 +36,7 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
 
     /** For listeners. The certificates must be issued for clients. None is revoked yet; see {@link #with}. */
     public static CertificateVerifier ofClients(Authorities authorities, AllowedNames allowed) {
-        return new CertificateVerifier(authorities, Revocations.none(), allowed, null);
+        return new CertificateVerifier(authorities, Revocations::none, allowed, null);
     }
 
     /**
@@ -47,12 +46,17 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
      */
     public static CertificateVerifier ofServers(
             Authorities authorities, AllowedNames allowed, Supplier<@Nullable String> expectedName) {
-        return new CertificateVerifier(authorities, Revocations.none(), allowed, expectedName);
+        return new CertificateVerifier(authorities, Revocations::none, allowed, expectedName);
     }
 
     /** Returns a verifier with these revocations; this one if it has them already. */
     public CertificateVerifier with(Revocations current) {
-        return current == revoked ? this : new CertificateVerifier(authorities, current, allowed, serverName);
+        return current == revoked.get() ? this : following(() -> current);
+    }
+
+    /** Returns a verifier that asks for the revocations at each check. */
+    public CertificateVerifier following(Supplier<Revocations> current) {
+        return new CertificateVerifier(authorities, current, allowed, serverName);
     }
 
     @Override
@@ -88,6 +92,7 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
             throw new CertificateException("only client certificates can be verified");
         }
         ParsedCertificate own = authorities.checkServer(chain).get(0);
+        revoked.get().check(chain);
         String name = serverName.get();
         String wanted = name == null ? host : name;
         if (wanted != null) {
@@ -119,14 +124,7 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
             throw new CertificateException("only server certificates can be verified");
         }
         List<ParsedCertificate> path = authorities.checkClient(chain);
-        for (X509Certificate certificate : chain) {
-            if (revoked.contains(certificate)) {
-                throw new CertificateException(
-                        "certificate serial " + certificate.getSerialNumber().toString(16) + " revoked",
-                        new CertPathValidatorException(
-                                "revoked", null, null, -1, CertPathValidatorException.BasicReason.REVOKED));
-            }
-        }
+        revoked.get().check(chain);
         allowed.check(path.get(0));
         return path;
     }

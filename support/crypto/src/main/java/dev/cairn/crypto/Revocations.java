@@ -1,6 +1,8 @@
 package dev.cairn.crypto;
 
 import java.math.BigInteger;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -71,7 +73,15 @@ public final class Revocations {
         }
     }
 
-    boolean contains(X509Certificate certificate) {
-        return serials.contains(certificate.getSerialNumber());
+    /** Throws if one of the certificates is revoked. */
+    public void check(X509Certificate[] chain) throws CertificateException {
+        for (X509Certificate certificate : chain) {
+            if (serials.contains(certificate.getSerialNumber())) {
+                throw new CertificateException(
+                        "certificate serial " + certificate.getSerialNumber().toString(16) + " revoked",
+                        new CertPathValidatorException(
+                                "revoked", null, null, -1, CertPathValidatorException.BasicReason.REVOKED));
+            }
+        }
     }
 }

@@ -88,6 +88,7 @@ final class CertificateGate extends ByteToMessageDecoder {
                 return;
             }
             if (refusal == null) {
+                tls.closeWhenRevoked(ctx.channel(), loops.handshakes());
                 ctx.channel().config().setAutoRead(true);
                 // Passes the buffered bytes to the following handlers.
                 ctx.pipeline().remove(this);

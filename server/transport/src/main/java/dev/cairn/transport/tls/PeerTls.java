@@ -91,9 +91,11 @@ public final class PeerTls {
                 config.peerClientCertAuth() || trusted != null,
                 config.peerCertAllowedHostnames(),
                 config.peerCertAllowedCns());
+        ServerTls listeners = open(settings);
         return new PeerTls(
-                open(settings),
+                listeners,
                 DialTls.builder()
+                        .revocations(listeners::revocations)
                         .identity(
                                 clientCertificate == null ? certificate : clientCertificate,
                                 clientKey == null ? key : clientKey)
@@ -125,7 +127,7 @@ public final class PeerTls {
 
     /** Returns the context for connections to other members. May read files. */
     public SslContext nettyContext() {
-        return dialling.forHttp();
+        return listeners == null ? dialling.forHttp() : listeners.closingWhenRevoked(dialling.forHttp());
     }
 
     private static TlsSettings settings(

@@ -11,12 +11,15 @@ import dev.cairn.crypto.tls.ReloadedFiles;
 import dev.cairn.crypto.tls.TlsException;
 import dev.cairn.crypto.tls.TlsIdentity;
 import dev.cairn.crypto.tls.TlsPath;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -107,6 +110,9 @@ public final class ServerTls {
     private final ReloadedFiles<Loaded> loaded;
     private final ReloadedFiles<Revocations> revocations;
 
+    /** Null without a revocation list. */
+    private final @Nullable RevocationWatch watch;
+
     /** @throws TlsException what is wrong, and with which file */
     ServerTls(TlsSettings settings) throws TlsException {
         ProcessTls.beforeHandshakes();
@@ -118,6 +124,28 @@ public final class ServerTls {
                 files -> crl == null || !settings.clientCertificates()
                         ? Revocations.none()
                         : Certificates.revocations(files.get(crl)));
+        this.watch = crl == null || !settings.clientCertificates() ? null : new RevocationWatch(revocations);
+    }
+
+    /**
+     * Closes an accepted connection if its certificate is revoked later. Called on its event loop.
+     *
+     * @param blocking looks at the revocation list
+     */
+    public void closeWhenRevoked(Channel channel, Executor blocking) {
+        if (watch != null) {
+            watch.add(channel, blocking);
+        }
+    }
+
+    /** Returns a context for outgoing connections that are closed if the certificate of their server is revoked. */
+    SslContext closingWhenRevoked(SslContext dialling) {
+        return watch == null ? dialling : watch.watching(dialling);
+    }
+
+    /** The current revocation list; may read its file. */
+    Revocations revocations() {
+        return revocations.current();
     }
 
     /**

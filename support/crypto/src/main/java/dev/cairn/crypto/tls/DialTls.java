@@ -4,12 +4,14 @@ import dev.cairn.crypto.AllowedNames;
 import dev.cairn.crypto.Authorities;
 import dev.cairn.crypto.CertificateVerifier;
 import dev.cairn.crypto.ProcessTls;
+import dev.cairn.crypto.Revocations;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -30,6 +32,7 @@ public final class DialTls {
         private @Nullable Authorities defaultAuthorities = Authorities.ofSystem();
         private boolean verifies = true;
         private AllowedNames allowed = AllowedNames.ANY;
+        private Supplier<Revocations> revocations = Revocations::none;
         private boolean refusesCommonName;
         private Consumer<SSLEngine> httpLimits = engine -> {};
 
@@ -63,6 +66,12 @@ public final class DialTls {
         /** Sets the names of which the server's certificate must contain one, besides the dialled host. */
         public Builder allowedNames(AllowedNames names) {
             allowed = names;
+            return this;
+        }
+
+        /** Sets the revoked certificates, which are asked for during each handshake. */
+        public Builder revocations(Supplier<Revocations> current) {
+            revocations = current;
             return this;
         }
 
@@ -109,6 +118,7 @@ public final class DialTls {
     private final @Nullable Authorities defaultAuthorities;
     private final boolean verifies;
     private final AllowedNames allowed;
+    private final Supplier<Revocations> revocations;
     private final boolean refusesCommonName;
     private final Consumer<SSLEngine> httpLimits;
     private final ReloadedFiles<Loaded> loaded;
@@ -123,6 +133,7 @@ public final class DialTls {
         defaultAuthorities = settings.defaultAuthorities;
         verifies = settings.verifies;
         allowed = settings.allowed;
+        revocations = settings.revocations;
         refusesCommonName = settings.refusesCommonName;
         httpLimits = settings.httpLimits;
         loaded = new ReloadedFiles<>(
@@ -237,6 +248,9 @@ public final class DialTls {
             return new TrustAllManager();
         }
         Authorities trusted = bundle == null ? defaultAuthorities : Certificates.authorities(files.get(bundle));
-        return trusted == null ? null : CertificateVerifier.ofServers(trusted, allowed, () -> expectedName);
+        return trusted == null
+                ? null
+                : CertificateVerifier.ofServers(trusted, allowed, () -> expectedName)
+                        .following(revocations);
     }
 }
