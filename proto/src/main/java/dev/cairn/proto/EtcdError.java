@@ -109,8 +109,7 @@ public enum EtcdError {
     RANGE_STREAM_FILTERS(Status.Code.UNIMPLEMENTED, "RangeStream does not support revision filters");
 
     /** Cairn refuses a call with this text while it cannot record it. Nothing has been done. */
-    public static final String AUDIT_BLOCKED_TEXT =
-            "etcdserver: the audit cannot be written, and --audit-sync requires it";
+    public static final String AUDIT_BLOCKED_TEXT = "etcdserver: the audit cannot be written";
 
     /**
      * Ends a watch stream whose login is gone, with the code {@code Unavailable}. After that code clients log in again

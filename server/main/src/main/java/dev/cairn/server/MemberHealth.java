@@ -68,7 +68,7 @@ final class MemberHealth implements HealthSource, HealthHandlers.HealthCounter {
 
     @Override
     public boolean needsAudit() {
-        return resources.config.audit().sync();
+        return resources.config.audit().enabled();
     }
 
     @Override

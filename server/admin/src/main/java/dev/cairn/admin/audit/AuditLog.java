@@ -25,10 +25,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Queues records and writes them in batches on a thread of its own. Thread-safe; only opening and closing block.
  *
- * <p><b>Bound.</b> A failed write is repeated until it succeeds. Beyond {@value #QUEUED_BYTES_MAX} queued bytes,
- * records are dropped, and a later line says how many. With {@code --audit-sync}, callers instead refuse new calls
- * while the audit {@link #isBlocked}, so the queue exceeds the bound only by the calls in flight. Refused calls
- * have a {@link RefusalLimit} of their own.
+ * <p><b>Bound.</b> A failed write is repeated until it succeeds. Beyond {@value #QUEUED_BYTES_MAX} queued bytes the
+ * audit {@link #isBlocked}: callers refuse new calls, and those in flight are answered after their lines. So the queue
+ * exceeds the bound only by those calls. Records that no response waits for, such as the expiry of a lease, are dropped
+ * then, and a later line says how many. Refused calls have a {@link RefusalLimit} of their own.
  */
 public final class AuditLog implements AutoCloseable {
     /** How often {@link #countRefusals} is due. */
@@ -128,7 +128,7 @@ public final class AuditLog implements AutoCloseable {
 
     /** Whether calls that would be recorded must be refused. */
     public boolean isBlocked() {
-        return settings.sync() && (!failure.isEmpty() || isFull());
+        return isFull() || (settings.sync() && !failure.isEmpty());
     }
 
     public RecentAudit recent() {
@@ -143,7 +143,8 @@ public final class AuditLog implements AutoCloseable {
     }
 
     /**
-     * As {@link #add(AuditRecord)}. Then responds: at once or, with {@code --audit-sync}, after the line is durable.
+     * Queues the record of a call, if the rules select it. Then responds: at once, or after the line is written if the
+     * queue is full or {@code --audit-sync} is set.
      */
     public void add(AuditRecord record, Runnable respond) {
         if (rules.records(record)) {
@@ -203,10 +204,10 @@ public final class AuditLog implements AutoCloseable {
     }
 
     private void add(List<AuditFormat.Content> lines, Runnable respond) {
-        if (settings.sync()) {
+        if (settings.sync() || isFull()) {
             enqueue(lines, respond);
         } else {
-            offer(lines);
+            enqueue(lines, null);
             respond.run();
         }
     }

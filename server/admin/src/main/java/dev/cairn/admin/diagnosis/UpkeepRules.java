@@ -61,7 +61,8 @@ final class UpkeepRules {
         Vitals vitals = vitals(member);
         List<String> evidence = new ArrayList<>();
         if (vitals.getAuditFailing()) {
-            evidence.add("its file cannot be written; with --audit-sync, recorded calls are refused");
+            evidence.add(
+                    "its file cannot be written; recorded calls are refused once its buffer is full, and at once with --audit-sync");
         }
         if (vitals.getAuditDropped() > 0) {
             evidence.add("records dropped in the last ten minutes: " + vitals.getAuditDropped());

@@ -15,6 +15,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -287,6 +288,31 @@ class AuditLogTest {
     }
 
     @Test
+    void shouldLoseNoCallWhileItsFileFails() throws IOException {
+        List<CompletableFuture<Void>> responses = new ArrayList<>();
+        try (AuditLog audit = open(false, Long.MAX_VALUE)) {
+            Path away =
+                    Files.move(file.resolveSibling(""), file.resolveSibling("").resolveSibling("away"));
+            responses.add(add(audit, "a"));
+            await().until(() -> metrics.cairn.auditFailing.value() == 1);
+            assertThat(responses.get(0)).isDone();
+            assertThat(audit.isBlocked()).as("while there is room").isFalse();
+
+            for (int i = 0; i < 10; i++) {
+                responses.add(add(audit, "k".repeat(1 << 20)));
+            }
+            assertThat(audit.isBlocked()).isTrue();
+            assertThat(responses.get(10)).isNotDone();
+            Files.move(away, file.resolveSibling(""));
+
+            responses.forEach(CompletableFuture::join);
+            assertThat(audit.isBlocked()).isFalse();
+        }
+        assertThat(metrics.cairn.auditDropped.value()).isZero();
+        assertThat(AuditVerifier.verify(file, null).last()).isEqualTo(11);
+    }
+
+    @Test
     void shouldReportWhatItDropsWhileTheDiskStands() throws IOException {
         ExecutorService writer = Executors.newSingleThreadExecutor();
         CompletableFuture<Void> disk = new CompletableFuture<>();
@@ -294,7 +320,8 @@ class AuditLogTest {
         try (AuditLog audit = new AuditLog(
                 new AuditSettings(true, file, List.of(), false, Long.MAX_VALUE, 0), member, metrics.cairn, writer)) {
             for (int i = 0; i < 100; i++) {
-                assertThat(add(audit, "k".repeat(1 << 20))).isDone();
+                // No response waits for this record, so nothing can be refused in its place.
+                audit.add(call("", AuditSettings.Kind.WRITE, "k".repeat(1 << 20)));
             }
             disk.complete(null);
         }

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p>A replica passes {@code non_learner}. Its lag must be bounded: for {@code /health} wherever that needs a leader,
  * and for the additional check {@code replica_lag} of {@code /readyz}.
  *
- * <p>With {@code --audit-sync}, {@code /readyz} also has the check {@code audit}.
+ * <p>With {@code --audit-log}, {@code /readyz} also has the check {@code audit}.
  *
  * <p>Each check of the last two pages also has its own page below them. On the pages with several checks,
  * {@code exclude=<check>} skips one and {@code verbose} lists them all.
