@@ -28,6 +28,9 @@ final class NodeSettings {
     /** A member without a client URL counts as one that has never started, and could found its cluster again. */
     private static final String NO_CLIENT_PORT = "http://no-client-port.invalid:2379";
 
+    /** Stands in for a port that is never opened, so that its TLS options pass the validation. */
+    private static final String UNUSED_ADDRESS = "127.0.0.1:0";
+
     private NodeSettings() {}
 
     static ServerConfig config(Map<String, String> given, Path dataDirectory, long heapBytes) {
@@ -41,6 +44,7 @@ final class NodeSettings {
         boolean hasPeers = !Collections.disjoint(flags.keySet(), Flags.CLUSTERING);
         if (!hasPeers) {
             flags.put("initial-advertise-peer-urls", Flags.nominalPeerUrl(flags, 0));
+            flags.put("listen-peer-urls", Flags.scheme(flags, "peer-") + UNUSED_ADDRESS);
         } else if (flags.containsKey("initial-cluster")) {
             flags.computeIfAbsent("initial-advertise-peer-urls", name -> ownPeerUrls(given));
         }
@@ -49,7 +53,9 @@ final class NodeSettings {
         }
         boolean hasClients = flags.containsKey("advertise-client-urls") || flags.containsKey("listen-client-urls");
         flags.putIfAbsent("advertise-client-urls", flags.getOrDefault("listen-client-urls", NO_CLIENT_PORT));
-        flags.putIfAbsent("listen-client-urls", listenUrls(flags.get("advertise-client-urls")));
+        flags.putIfAbsent(
+                "listen-client-urls",
+                hasClients ? listenUrls(flags.get("advertise-client-urls")) : Flags.scheme(flags, "") + UNUSED_ADDRESS);
         ServerConfig config = Flags.parse(flags, heapBytes);
         config = hasClients ? config : config.withoutClientPort();
         return hasPeers ? config : config.withoutPeerPort();

@@ -300,6 +300,22 @@ class NodeTest {
     }
 
     @Test
+    void shouldRefuseTlsForAPortWithoutItButNotForAPortThatStaysClosed() throws Exception {
+        Path certificate = directory.resolve("node.crt");
+        Path key = directory.resolve("node.key");
+        Authority.write(new Authority().issue("node", "127.0.0.1"), certificate, key);
+
+        assertThatThrownBy(() -> start(node("a").clientUri(peer("clients")).clientTls(certificate, key, certificate)))
+                .hasMessageContainingAll("--client-cert-auth", "https://");
+        assertThatThrownBy(() -> start(node("b").peerUri(peer("b")).peerTls(certificate, key, certificate)))
+                .hasMessageContainingAll("--peer-client-cert-auth", "https://");
+        start(node("c").clientTls(certificate, key, certificate).peerTls(certificate, key, certificate))
+                .client()
+                .withTimeout(Duration.ofMinutes(1))
+                .put("k", "v");
+    }
+
+    @Test
     void shouldUseItsLoginForTheClientAndForSnapshots() throws Exception {
         URI uri = peer("clients");
         EtcdNode node =

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -50,6 +51,10 @@ class SettingsComparisonTest {
 
     /** Counts that Cairn holds in 32 bits; see {@code docs/reference/differences.md}. */
     private static final Set<String> INTS = Set.of("max-wals", "max-snapshots", "max-request-bytes", "max-learners");
+
+    /** etcd ignores these on the URLs of this test, which have no TLS. Cairn refuses them there. */
+    private static final Pattern NEEDS_TLS = Pattern.compile(
+            "(peer-)?(cert-file|key-file|trusted-ca-file|auto-tls|client-cert-auth)|(client|peer)-(crl-file|cert-allowed-.*)");
 
     private final long seed = Seed.choose();
     private final Random random = new Random(seed);
@@ -103,6 +108,10 @@ class SettingsComparisonTest {
             return false;
         }
         if (!(outcome instanceof Outcome.Start start)) {
+            if (NEEDS_TLS.matcher(setting.name()).matches()
+                    && outcome.toString().contains("has TLS; change or add")) {
+                return false;
+            }
             differences.add(form + " " + setting + " is refused: " + outcome + " " + launch.file());
             return false;
         }

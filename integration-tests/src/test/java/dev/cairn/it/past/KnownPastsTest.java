@@ -128,7 +128,12 @@ class KnownPastsTest {
             assertThat(Move.preflight(cluster, learner, "--experimental-initial-corrupt-check")
                             .out())
                     .contains("replaced by --feature-gates", "will not move");
-            assertThat(Move.preflight(cluster, learner, "--peer-cert-file=none.crt", "--peer-key-file=none.key")
+            assertThat(Move.preflight(
+                                    cluster,
+                                    learner,
+                                    "--listen-peer-urls=https://127.0.0.1:1",
+                                    "--peer-cert-file=none.crt",
+                                    "--peer-key-file=none.key")
                             .out())
                     .contains("none.crt", "will not move");
             assertThat(Move.preflight(cluster, learner, "--wal-dir=" + directory)

@@ -165,7 +165,9 @@ final class CertificateComparison {
     }
 
     private static PeerTls open(List<String> flags) throws IOException {
-        return PeerTls.of(((Outcome.Start) CommandLine.read(flags, Map.of())).config());
+        List<String> all = new ArrayList<>(flags);
+        all.add("--listen-peer-urls=https://127.0.0.1:0");
+        return PeerTls.of(((Outcome.Start) CommandLine.read(all, Map.of())).config());
     }
 
     private void accept(PeerTls tls, boolean checksAddress) throws IOException {

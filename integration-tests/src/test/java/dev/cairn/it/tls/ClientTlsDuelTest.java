@@ -216,15 +216,13 @@ class ClientTlsDuelTest {
             Authority.write(Objects.requireNonNull(clients.get(name)), file(name + ".crt"), file(name + ".key"));
         }
         authority.writeRevocations(file("crl"), Objects.requireNonNull(clients.get("revoked")));
+        // Without a CA file, Cairn refuses to start with these options; see ProtectionsTest.
         Map<String, String[]> rules = new LinkedHashMap<>();
         rules.put("authority alone", pair("--trusted-ca-file=" + file("ca")));
         rules.put("auth and authority", pair("--client-cert-auth", "--trusted-ca-file=" + file("ca")));
-        rules.put("runtime's authorities", pair("--client-cert-auth"));
         rules.put("list", pair("--trusted-ca-file=" + file("ca"), "--client-crl-file=" + file("crl")));
-        rules.put("list, no authority", pair("--client-crl-file=" + file("crl")));
         rules.put("host", pair("--trusted-ca-file=" + file("ca"), "--client-cert-allowed-hostname=a.test"));
         rules.put("hosts", pair("--trusted-ca-file=" + file("ca"), "--client-cert-allowed-hostname=x.test,127.0.0.1"));
-        rules.put("host, no authority", pair("--client-cert-allowed-hostname=a.test"));
         int refused = 0;
         for (Map.Entry<String, String[]> rule : rules.entrySet()) {
             try (TlsDuel duel = TlsDuel.secure(directory, rule.getValue())) {
@@ -412,6 +410,8 @@ class ClientTlsDuelTest {
                         "mutually exclusive",
                         "--cert-file=@cert",
                         "--key-file=@key",
+                        "--listen-peer-urls=PEER",
+                        "--peer-trusted-ca-file=@ca",
                         "--peer-cert-file=@cert",
                         "--peer-key-file=@key",
                         "--peer-cert-allowed-cn=a",

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * for booleans only after an equals sign; {@code --} ends the flags; a repeated flag replaces its earlier value. Syntax
  * errors give exit status 2, errors found later give status 1.
  *
- * <p>Sources: if a configuration file is given, only the file counts. Otherwise flags count, and environment variables
- * for flags that are not given. Setting both a flag and its variable is refused, because one of them would be silently
- * ignored.
+ * <p>Sources: if a configuration file is given, only the file counts, but see {@link IgnoredSettings}. Otherwise flags
+ * count, and environment variables for flags that are not given. Setting both a flag and its variable is refused,
+ * because one of them would be silently ignored.
  */
 public final class CommandLine {
     static final String PREFIX = "ETCD_";
@@ -75,6 +75,7 @@ public final class CommandLine {
         Values fromFile = new Values();
         try {
             FileReader.read(file, fromFile, notices);
+            new IgnoredSettings(fromFile).checkBeside(values, environment);
         } catch (FileReader.BadUrl e) {
             return new Outcome.Exit(
                     e.status, "", e.getMessage() + "\nin the configuration file " + file + "\n", List.of());
@@ -85,7 +86,22 @@ public final class CommandLine {
                 "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
                 "path",
                 file));
+        forbidFoundingIfAsked(fromFile);
         return build(fromFile, Validation.Source.FILE);
+    }
+
+    /**
+     * A service manager records in a variable that the cluster exists. That must hold with a file too, or members that
+     * start without their volumes would found an empty cluster. It has no effect on a member that has data.
+     */
+    private void forbidFoundingIfAsked(Values fromFile) {
+        Option<String> state = Options.INITIAL_CLUSTER_STATE;
+        String variable = SavedText.ofVariable(environment.getOrDefault(state.environmentName(), ""));
+        if (!fromFile.isChanged(state) && (values.isChanged(state) || variable.equals("existing"))) {
+            fromFile.put(state, "existing");
+            notices.add(Notice.info("a flag or a variable sets initial-cluster-state to existing, which overrides the"
+                    + " configuration file; this member founds no cluster"));
+        }
     }
 
     private Outcome build(Values given, Validation.Source source) {
@@ -107,6 +123,7 @@ public final class CommandLine {
         notices.add(running());
         try {
             Validation.checkAtStart(given);
+            TlsProtections.check(given, source);
         } catch (ConfigException e) {
             notices.add(Notice.fatal("failed to start", "error", e.getMessage()));
             return new Outcome.Exit(1, "", "", notices);

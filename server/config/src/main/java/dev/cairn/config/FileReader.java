@@ -18,11 +18,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads {@code --config-file}: YAML, and so also JSON. As in etcd, keys are case-insensitive, unknown keys are ignored,
- * an empty value selects the default, and a value of the wrong type is an error. Unlike etcd, it accepts text that
- * would be valid on the command line ({@code "100"}, {@code 10ms}), and numbers for text options. The document is read
- * as plain data: tags that would build other objects, deep nesting, alias bombs and oversized files are refused.
- * Stateless.
+ * Reads {@code --config-file}: YAML, and so also JSON. As in etcd, keys are case-insensitive, most {@link UnknownKeys}
+ * are ignored, an empty value selects the default, and a value of the wrong type is an error. Unlike etcd, it accepts
+ * text that would be valid on the command line ({@code "100"}, {@code 10ms}), and numbers for text options. The
+ * document is read as plain data: tags that would build other objects, deep nesting, alias bombs and oversized files
+ * are refused. So is a file without settings, which a failed template leaves behind. Stateless.
  */
 final class FileReader {
     /** Much larger than any real configuration, and small enough to be read safely. */
@@ -61,7 +61,8 @@ final class FileReader {
     }
 
     static void read(String path, Values into, List<Notice> notices) throws ConfigException, BadUrl {
-        Object document = parse(path, notices);
+        List<Map<?, ?>> dropped = new ArrayList<>();
+        Object document = parse(path, notices, dropped);
         if (document instanceof Map<?, ?> map) {
             for (Option<?> option : Options.all()) {
                 String key = option.fileKey;
@@ -75,7 +76,11 @@ final class FileReader {
                 }
             }
             refuseFieldsOfGo(map);
-            UnknownKeys.warn(path, map, notices);
+            UnknownKeys.check(path, map, dropped, new IgnoredSettings(into), notices);
+            if (into.isEmpty()) {
+                throw new ConfigException("the configuration file sets no option, so the member would start with an"
+                        + " empty store and all defaults; fill in the file, or start without one");
+            }
         } else {
             throw new ConfigException(TYPE_ERROR + typeOf(document)
                     + " into the configuration; the file must have keys at its top level, such as \"name: a\"");
@@ -92,7 +97,7 @@ final class FileReader {
         }
     }
 
-    private static Object parse(String path, List<Notice> notices) throws ConfigException {
+    private static Object parse(String path, List<Notice> notices, List<Map<?, ?>> dropped) throws ConfigException {
         SavedText.Decoded file;
         try {
             Path place = Path.of(path);
@@ -110,7 +115,7 @@ final class FileReader {
             notices.add(Notice.warn("the configuration file is not UTF-8 and is read as Windows-1252", "path", path));
         }
         List<String> ignored = new ArrayList<>();
-        Object document = YamlDocument.parse(file.text(), FILE_BYTES_MAX, ignored::add);
+        Object document = YamlDocument.parse(file.text(), FILE_BYTES_MAX, ignored::add, dropped::add);
         ignored.stream()
                 .limit(UnknownKeys.WARNINGS_MAX)
                 .forEach(part -> notices.add(Notice.warn(

@@ -23,8 +23,9 @@ final class HelpText {
 
                   etcd --config-file
                     Path to the server configuration file. If it is given, all other flags and ETCD_*
-                    variables are ignored. Durations in the file are in nanoseconds (600000000000 for 10m),
-                    but heartbeat-interval and election-timeout are in milliseconds.
+                    variables are ignored, but a protection that only they ask for stops the start.
+                    Durations in the file are in nanoseconds (600000000000 for 10m), but heartbeat-interval
+                    and election-timeout are in milliseconds.
 
                 """;
     }

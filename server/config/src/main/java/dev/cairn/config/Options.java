@@ -275,7 +275,10 @@ final class Options {
     static final Option<String> KEY_FILE = string("key-file", "", Section.SECURITY, "Key file of the client listeners.")
             .key("client-transport-security.key-file");
     static final Option<Boolean> CLIENT_CERT_AUTH = bool(
-                    "client-cert-auth", "false", Section.SECURITY, "Require a valid client certificate.")
+                    "client-cert-auth",
+                    "false",
+                    Section.SECURITY,
+                    "Require a client certificate from --trusted-ca-file.")
             .key("client-transport-security.client-cert-auth");
     static final Option<String> CLIENT_CERT_FILE = string(
                     "client-cert-file",
@@ -325,7 +328,7 @@ final class Options {
                     "peer-client-cert-auth",
                     "false",
                     Section.SECURITY,
-                    "Require a valid client certificate from peers.")
+                    "Require peers to have a certificate from --peer-trusted-ca-file.")
             .key("peer-transport-security.client-cert-auth");
     static final Option<String> PEER_CLIENT_CERT_FILE = string(
                     "peer-client-cert-file",

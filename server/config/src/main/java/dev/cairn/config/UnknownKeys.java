@@ -1,15 +1,20 @@
 package dev.cairn.config;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Warns of the keys of a configuration file that have no effect. etcd ignores them in silence, so a misspelled key
- * leaves its option at the default. Confined to one call.
+ * leaves its option at the default. A key that spells a protection, in the wrong place or nearly right, is judged by
+ * {@link IgnoredSettings}. Confined to one call.
  */
 final class UnknownKeys {
     private static final String MESSAGE = "ignored unknown key in the configuration file";
@@ -18,25 +23,48 @@ final class UnknownKeys {
     /** Longer than every known key. */
     private static final int KEY_LENGTH_MAX = 100;
 
+    /** A name counts as a misspelling if at most one in this many of its letters is wrong. */
+    private static final int LETTERS_PER_MISTAKE = 6;
+
+    /** @param prefix the keys of the enclosing sections, each followed by a dot */
+    private record Entry(String prefix, String name, Object value) {}
+
+    private final List<Entry> unknown = new ArrayList<>();
+
+    /** Aliases can make a section appear many times, or inside itself. */
+    private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+
     private final List<String> known = Options.all().stream()
             .map(option -> option.fileKey)
             .filter(Objects::nonNull)
             .toList();
     private final String path;
-    private final List<Notice> notices;
-    private int warnings;
+    private final IgnoredSettings ignored;
 
-    private UnknownKeys(String path, List<Notice> notices) {
+    private UnknownKeys(String path, IgnoredSettings ignored) {
         this.path = path;
-        this.notices = notices;
+        this.ignored = ignored;
     }
 
-    static void warn(String path, Map<?, ?> document, List<Notice> notices) {
-        new UnknownKeys(path, notices).check("", document);
+    /** @param dropped the parts of the file that are not in the document */
+    static void check(
+            String path, Map<?, ?> document, List<Map<?, ?>> dropped, IgnoredSettings ignored, List<Notice> notices)
+            throws ConfigException {
+        UnknownKeys keys = new UnknownKeys(path, ignored);
+        keys.collect("", document);
+        keys.unknown.stream()
+                .limit(WARNINGS_MAX)
+                .forEach(entry -> notices.add(keys.warning(entry.prefix + entry.name)));
+        for (Entry entry : keys.unknown) {
+            keys.judge(entry, " is unknown, and has no effect");
+        }
+        for (Map<?, ?> part : dropped) {
+            keys.judgeAll("", part, " has no effect in a second document, or in a section that is repeated later");
+        }
     }
 
-    /** @param prefix the keys of the enclosing sections, each followed by a dot */
-    private void check(String prefix, Map<?, ?> section) {
+    private void collect(String prefix, Map<?, ?> section) {
+        visited.add(section);
         for (Map.Entry<?, ?> entry : section.entrySet()) {
             String name = String.valueOf(entry.getKey());
             String key = prefix + name.toLowerCase(Locale.ROOT);
@@ -46,11 +74,68 @@ final class UnknownKeys {
                 continue;
             }
             if (plain && entry.getValue() instanceof Map<?, ?> nested && isSection(key)) {
-                check(key + ".", nested);
-            } else if (++warnings <= WARNINGS_MAX) {
-                notices.add(warning(prefix + name));
+                collect(key + ".", nested);
+            } else {
+                unknown.add(new Entry(prefix, name, entry.getValue()));
             }
         }
+    }
+
+    private void judgeAll(String prefix, Map<?, ?> section, String problem) throws ConfigException {
+        if (!visited.add(section)) {
+            return;
+        }
+        for (Map.Entry<?, ?> entry : section.entrySet()) {
+            if (entry.getValue() != null) {
+                judge(new Entry(prefix, String.valueOf(entry.getKey()), entry.getValue()), problem);
+            }
+        }
+    }
+
+    private void judge(Entry entry, String problem) throws ConfigException {
+        String key = shortened(entry.prefix + entry.name);
+        if (entry.value instanceof Map<?, ?> section) {
+            judgeAll(key + ".", section, problem);
+            return;
+        }
+        // The sections for clients and for peers have keys of the same names.
+        boolean forPeers = letters(key).contains("peer");
+        String name = lastLetters(entry.name);
+        Option<?> meant = Collections.min(
+                Options.all(),
+                Comparator.<Option<?>>comparingInt(option -> mistakes(name, option))
+                        .thenComparing(option -> option.name.startsWith("peer") != forPeers));
+        if (IgnoredSettings.GUARDS.contains(meant) && mistakes(name, meant) <= name.length() / LETTERS_PER_MISTAKE) {
+            ignored.checkText(meant, textOf(entry.value), "the key " + key + problem);
+        }
+    }
+
+    /** The first element stands for a list. Nested lists are not expanded, because aliases can make them huge. */
+    private static String textOf(Object value) {
+        if (value instanceof List<?> list) {
+            return !list.isEmpty() && list.get(0) instanceof String first ? first : "";
+        }
+        return value instanceof String || value instanceof Boolean ? value.toString() : "";
+    }
+
+    /** How far a name is from the option's flag, variable or key, whichever is nearest. */
+    private static int mistakes(String name, Option<?> option) {
+        return Math.min(
+                editDistance(
+                        name.startsWith("etcd") ? name.substring("etcd".length()) : name, lastLetters(option.name)),
+                editDistance(name, lastLetters(Objects.requireNonNullElse(option.fileKey, option.name))));
+    }
+
+    private static String lastLetters(String key) {
+        return letters(shortened(key.substring(key.lastIndexOf('.') + 1)));
+    }
+
+    private static String letters(String name) {
+        return name.toLowerCase(Locale.ROOT).replace("-", "").replace("_", "");
+    }
+
+    private static String shortened(String key) {
+        return key.substring(0, Math.min(key.length(), KEY_LENGTH_MAX));
     }
 
     private boolean isSection(String key) {
@@ -58,7 +143,7 @@ final class UnknownKeys {
     }
 
     private Notice warning(String written) {
-        String key = written.substring(0, Math.min(written.length(), KEY_LENGTH_MAX));
+        String key = shortened(written);
         return nearest(key.toLowerCase(Locale.ROOT).replace('_', '-'))
                 .map(nearest -> Notice.warn(MESSAGE, "path", path, "key", key, "nearest-known-key", nearest))
                 .orElseGet(() -> Notice.warn(MESSAGE, "path", path, "key", key));

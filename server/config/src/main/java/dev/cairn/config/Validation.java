@@ -503,14 +503,6 @@ final class Validation {
                         "etcd ignores this obsolete flag too"));
             }
         }
-        for (Option<List<String>> names : List.of(
-                Options.PEER_CERT_ALLOWED_CN,
-                Options.PEER_CERT_ALLOWED_HOSTNAME,
-                Options.CLIENT_CERT_ALLOWED_HOSTNAME)) {
-            if (values.isGiven(names) && values.get(names).isEmpty()) {
-                notices.add(noEffect(names, "an empty list allows every certificate of the CA"));
-            }
-        }
         if (values.isGiven(Options.MAX_SNAPSHOTS)) {
             notices.add(Notice.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8."));
         }

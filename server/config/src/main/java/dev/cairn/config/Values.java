@@ -16,9 +16,18 @@ final class Values {
         return copy;
     }
 
+    boolean isEmpty() {
+        return given.isEmpty();
+    }
+
     /** Whether any source has set the option, to whatever value. */
     boolean isGiven(Option<?> option) {
         return given.containsKey(option);
+    }
+
+    /** Whether the value differs from the default. */
+    boolean isChanged(Option<?> option) {
+        return !get(option).equals(option.defaultValue());
     }
 
     /** Stores a value that {@link Option#parse} or the file reader produced for this option. The last one wins. */

@@ -54,8 +54,10 @@ final class YamlDocument {
      * Returns the first document, as etcd reads only that; an empty map if there is none.
      *
      * @param ignored is told of each part of the text that has no effect
+     * @param dropped gets the content of later documents, and each section that a later one of the same name replaces
      */
-    static Object parse(String text, int sizeMax, Consumer<String> ignored) throws ConfigException {
+    static Object parse(String text, int sizeMax, Consumer<String> ignored, Consumer<Map<?, ?>> dropped)
+            throws ConfigException {
         LoaderOptions options = new LoaderOptions();
         options.setCodePointLimit(sizeMax);
         options.setNestingDepthLimit(NESTING_MAX);
@@ -66,12 +68,12 @@ final class YamlDocument {
         options.setWarnOnDuplicateKeys(false);
         try {
             DumperOptions dump = new DumperOptions();
-            Yaml yaml =
-                    new Yaml(new PlainData(options, ignored), new Representer(dump), dump, options, new GoScalars());
+            Yaml yaml = new Yaml(
+                    new PlainData(options, ignored, dropped), new Representer(dump), dump, options, new GoScalars());
             Iterator<Object> documents =
                     yaml.loadAll(YamlBlanks.normalized(text, options)).iterator();
             Object document = documents.hasNext() ? documents.next() : null;
-            if (hasMoreContent(documents)) {
+            if (dropRest(documents, dropped)) {
                 ignored.accept("all that follows the first document");
             }
             return document == null ? Map.of() : document;
@@ -92,14 +94,18 @@ final class YamlDocument {
         }
     }
 
-    private static boolean hasMoreContent(Iterator<Object> documents) {
+    /** Returns whether the remaining documents have any content. */
+    private static boolean dropRest(Iterator<Object> documents, Consumer<Map<?, ?>> dropped) {
         try {
+            boolean hasContent = false;
             while (documents.hasNext()) {
-                if (documents.next() != null) {
-                    return true;
+                Object document = documents.next();
+                hasContent |= document != null;
+                if (document instanceof Map<?, ?> map) {
+                    dropped.accept(map);
                 }
             }
-            return false;
+            return hasContent;
         } catch (RuntimeException e) {
             return true;
         }
@@ -127,9 +133,11 @@ final class YamlDocument {
 
     private static final class PlainData extends SafeConstructor {
         private final Consumer<String> ignored;
+        private final Consumer<Map<?, ?>> dropped;
 
-        PlainData(LoaderOptions options, Consumer<String> ignored) {
+        PlainData(LoaderOptions options, Consumer<String> ignored, Consumer<Map<?, ?>> dropped) {
             super(options);
+            this.dropped = dropped;
             this.ignored = ignored;
             yamlConstructors.put(Tag.INT, new Whole());
             yamlConstructors.put(Tag.FLOAT, new Fraction());
@@ -146,15 +154,18 @@ final class YamlDocument {
 
         @Override
         protected void processDuplicateKeys(MappingNode mapping, boolean forceStringKeys) {
-            Map<String, Node> seen = new HashMap<>();
+            Map<String, NodeTuple> seen = new HashMap<>();
             for (NodeTuple entry : mapping.getValue()) {
                 if (entry.getKeyNode() instanceof ScalarNode key
                         && !key.getTag().equals(Tag.MERGE)) {
-                    Node earlier = seen.put(key.getValue(), key);
+                    NodeTuple earlier = seen.put(key.getValue(), entry);
                     if (earlier != null) {
-                        ignored.accept(
-                                "the key in line " + (earlier.getStartMark().getLine() + 1) + ", which line "
-                                        + (key.getStartMark().getLine() + 1) + " repeats");
+                        ignored.accept("the key in line "
+                                + (earlier.getKeyNode().getStartMark().getLine() + 1) + ", which line "
+                                + (key.getStartMark().getLine() + 1) + " repeats");
+                        if (earlier.getValueNode() instanceof MappingNode section) {
+                            dropped.accept(Map.of(key.getValue(), constructObject(section)));
+                        }
                     }
                 }
             }

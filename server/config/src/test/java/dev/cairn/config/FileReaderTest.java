@@ -59,7 +59,7 @@ class FileReaderTest {
     }
 
     private List<String> warningsOfUnknownKeys(String yaml) throws IOException {
-        return config(yaml).notices().stream()
+        return config("max-wals: 5\n" + yaml).notices().stream()
                 .filter(notice -> notice.message().startsWith("ignored unknown key"))
                 .map(notice -> notice.fields().stream()
                         .skip(1)
@@ -72,11 +72,11 @@ class FileReaderTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "audit_log: a.log | audit_log -> audit-log",
-                "datadir: d | datadir -> data-dir",
-                "cert-file: c | cert-file -> client-transport-security.cert-file",
+                "log_level: warn | log_level -> log-level",
+                "waldir: d | waldir -> wal-dir",
+                "cert-file: '' | cert-file -> client-transport-security.cert-file",
                 "experimental-max-learners: 2 | experimental-max-learners -> max-learners",
-                "peer-transport-security: {certfile: c} | peer-transport-security.certfile -> peer-transport-security.cert-file",
+                "peer-transport-security: {certfile: ''} | peer-transport-security.certfile -> peer-transport-security.cert-file",
                 "socket-options.reuse-port: true | socket-options.reuse-port -> socket-options.reuse-port",
                 "zzzzzz: {a: 1, b: 2} | zzzzzz",
                 "7: 1 | 7"
@@ -104,6 +104,7 @@ class FileReaderTest {
         ServerConfig config = config(
                 "nope: 1\nNaMe: foo\nlog-outputs: [stderr, /tmp/x]\n"
                         + "grpc-keepalive-min-time: 10000000\nclient-transport-security:\n  auto-tls: true\n"
+                        + "listen-client-urls: https://localhost:1\n"
                         + "socket-options: {reuse-port: true}\nfeature-gates: AllAlpha=true\npre-vote: false\nheartbeat-interval: ~\n");
         assertThat(config.name()).isEqualTo("foo");
         assertThat(config.log().outputs()).containsExactly("/tmp/x", "stderr");
@@ -153,8 +154,14 @@ class FileReaderTest {
 
     @Test
     void shouldDropNoKeyThatRestrictsAccessInEtcd() throws IOException {
-        ServerConfig config = config(
-                "client-transport-security: {allowed-cn: [u]}\nClientTLSInfo: {CRLFile: c}\nPeerTLSInfo: {CRLFile: p}\n");
+        ServerConfig config = config("""
+                listen-client-urls: https://localhost:1
+                listen-peer-urls: https://localhost:2
+                client-transport-security: {trusted-ca-file: ca, allowed-cn: [u]}
+                peer-transport-security: {trusted-ca-file: ca}
+                ClientTLSInfo: {CRLFile: c}
+                PeerTLSInfo: {CRLFile: p}
+                """);
         assertThat(config.clientCertAllowedCns()).containsExactly("u");
         assertThat(List.of(config.clientCrlFile(), config.peerCrlFile())).containsExactly("c", "p");
         assertThat(error("listenclienturls: [{Scheme: http, Host: 'localhost:1'}]"))
@@ -196,13 +203,13 @@ class FileReaderTest {
     }
 
     @Test
-    void shouldKeepDefaultsForAnEmptyFile() throws IOException {
-        assertThat(config("").name()).isEqualTo("default");
+    void shouldKeepDefaultsForEmptyValues() throws IOException {
+        assertThat(config("max-wals: 5\nname:\n").name()).isEqualTo("default");
 
-        assertThat(config("cors: \"\"\n").corsOrigins()).containsExactly("*");
-        assertThat(config("host-whitelist: \"\"\n").hostWhitelist()).containsExactly("*");
-        assertThat(config("listen-client-urls: \"\"\n").listenClientUrls())
-                .isEqualTo(config("").listenClientUrls())
+        assertThat(config("name: a\ncors: \"\"\n").corsOrigins()).containsExactly("*");
+        assertThat(config("name: a\nhost-whitelist: \"\"\n").hostWhitelist()).containsExactly("*");
+        assertThat(config("name: a\nlisten-client-urls: \"\"\n").listenClientUrls())
+                .isEqualTo(config("name: a").listenClientUrls())
                 .hasSize(1);
         assertThat(config("listen-client-urls: http://localhost:1\n").advertiseClientUrls())
                 .hasSize(1);

@@ -52,10 +52,24 @@ class OptionFormsTest {
                         Objects.requireNonNull(Options.byName(cells[0]), cells[0]),
                         cells[1],
                         cells[2].equals("-") ? "" : cells[2],
-                        cells[5].equals("-") ? List.of() : List.of(cells[5].split(";"))));
+                        cells[5].equals("-") ? forTls(cells[0]) : List.of(cells[5].split(";"))));
             }
         }
         return rows.stream();
+    }
+
+    /** The options without which this option of TLS would protect nothing, and so would be refused. */
+    private static List<String> forTls(String flag) {
+        List<String> with = new ArrayList<>();
+        String peer = flag.startsWith("peer-") ? "peer-" : "";
+        boolean needsCa = flag.matches(".*(cert-auth|crl-file|cert-allowed-.*)");
+        if (needsCa || flag.matches("(peer-)?(cert-file|key-file|trusted-ca-file|auto-tls)")) {
+            with.add((peer.isEmpty() ? "listen-client-http-urls" : "listen-peer-urls") + "=https://127.0.0.1:1");
+        }
+        if (needsCa) {
+            with.add(peer + "trusted-ca-file=ca");
+        }
+        return with;
     }
 
     private static ServerConfig started(Outcome outcome) {
@@ -85,7 +99,13 @@ class OptionFormsTest {
             int equals = other.indexOf('=');
             Option<?> option = Objects.requireNonNull(Options.byName(other.substring(0, equals)));
             String value = other.substring(equals + 1);
-            yaml.append(nested(option, option.kind == Option.Kind.STRINGS ? "[" + value + "]" : value));
+            String lines = nested(option, option.kind == Option.Kind.STRINGS ? "[" + value + "]" : value);
+            int inner = lines.indexOf('\n') + 1;
+            if (yaml.indexOf(lines.substring(0, inner)) == 0) {
+                yaml.insert(inner, lines.substring(inner));
+            } else {
+                yaml.append(lines);
+            }
         }
         Path file = Files.writeString(directory.resolve("conf.yml"), yaml);
         // With a file, flags and variables are ignored.
@@ -94,7 +114,7 @@ class OptionFormsTest {
                 Map.of("ETCD_NAME", "variable", "ETCD_PRE_VOTE", "x")));
     }
 
-    /** Converts {@code a.b.c} to nested objects. Two options must not share an outer object. */
+    /** Converts {@code a.b.c} to nested objects. */
     private static String nested(Option<?> option, String value) {
         StringBuilder yaml = new StringBuilder();
         String indent = "";
@@ -113,7 +133,9 @@ class OptionFormsTest {
             assertThat(expected).isNotEqualTo(row.option.defaultValue());
         }
         assertThat(byVariable(row).value(row.option)).isEqualTo(expected);
-        if (row.option.fileKey != null && row.with.size() < 2 && !sharesAnObject(row)) {
+        if (row.option.fileKey != null
+                && (row.with.size() < 2 || row.option.section == Option.Section.SECURITY)
+                && !sharesAnObject(row)) {
             assertThat(byFile(row).value(row.option)).isEqualTo(expected);
         }
     }

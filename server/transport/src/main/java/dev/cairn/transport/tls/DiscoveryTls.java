@@ -34,6 +34,10 @@ public final class DiscoveryTls {
         String first = settings.endpoints().get(0);
         boolean secured = first.startsWith("https://") || first.startsWith("unixs:");
         boolean plain = first.startsWith("http://") || first.startsWith("unix:");
+        if (plain && !(settings.certFile() + settings.caFile()).isEmpty()) {
+            throw new TlsException("--discovery-cacert and --discovery-cert would have no effect, because the first of"
+                    + " --discovery-endpoints has no TLS; use endpoints with https://, or remove these settings");
+        }
         if (plain || (!secured && !configured)) {
             return null;
         }

@@ -70,14 +70,13 @@ class HandshakesTest {
                 "--listen-client-urls=https://127.0.0.1:0",
                 "--advertise-client-urls=https://127.0.0.1:0",
                 "--listen-metrics-urls=https://127.0.0.1:0",
-                "--listen-peer-urls=https://127.0.0.1:0",
-                "--client-crl-file=" + directory.resolve("crl"),
-                "--peer-crl-file=" + directory.resolve("crl")));
+                "--listen-peer-urls=https://127.0.0.1:0"));
         for (String side : List.of("--", "--peer-")) {
             flags.add(side + "cert-file=" + directory.resolve("cert"));
             flags.add(side + "key-file=" + directory.resolve("key"));
             if (requireCertificates) {
                 flags.add(side + "trusted-ca-file=" + directory.resolve("ca"));
+                flags.add((side.equals("--") ? "--client-" : side) + "crl-file=" + directory.resolve("crl"));
             }
         }
         ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();

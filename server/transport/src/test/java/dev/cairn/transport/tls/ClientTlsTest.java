@@ -119,7 +119,8 @@ class ClientTlsTest {
                 .hasMessageStartingWith(
                         "--trusted-ca-file " + other + " cannot be used: the certificate on line 1 is malformed");
         Files.writeString(other, "nothing of the kind");
-        assertThatThrownBy(() -> ClientTls.of(withFiles("--client-cert-auth", "--client-crl-file=" + other)))
+        assertThatThrownBy(
+                        () -> ClientTls.of(withFiles("--trusted-ca-file=" + certificate, "--client-crl-file=" + other)))
                 .hasMessageStartingWith("--client-crl-file " + other + " cannot be used: invalid revocation list");
     }
 
@@ -139,11 +140,26 @@ class ClientTlsTest {
         assertThatThrownBy(() -> ClientTls.of(
                         withFiles("--cipher-suites=TLS_ECDHE_RSA_WITH_RC4_128_SHA", "--tls-max-version=TLS1.2")))
                 .hasMessageContaining("this Java runtime has none of them enabled");
-        ServerConfig plain = config("--listen-client-urls=http://127.0.0.1:0", "--cert-file=/nowhere");
-        assertThat(catching(plain)).as("not looked at without TLS").isNull();
+        assertThat(catching(config("--listen-client-urls=http://127.0.0.1:0"))).isNull();
         assertThatThrownBy(() -> ClientTls.of(
                         config("--listen-client-urls=http://127.0.0.1:0", "--listen-metrics-urls=https://127.0.0.1:0")))
                 .hasMessage("client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"http://127.0.0.1:1", "unix://socket:1"})
+    void shouldRefuseACaForADiscoveryServiceWithoutTls(String plain) throws TlsException {
+        String ca = "--discovery-cacert=" + certificate;
+        assertThatThrownBy(() -> discoveryTls(plain, ca)).hasMessageContaining("use endpoints with https://");
+        assertThat(discoveryTls(plain, "--discovery-cacert=")).isNull();
+        assertThat(discoveryTls("https://127.0.0.1:1", ca)).isNotNull();
+        assertThat(discoveryTls("127.0.0.1:1", ca)).isNotNull();
+    }
+
+    private @org.jspecify.annotations.Nullable Object discoveryTls(String endpoint, String flag) throws TlsException {
+        return DiscoveryTls.of(config("--discovery-token=t", "--discovery-endpoints=" + endpoint, flag)
+                .discovery()
+                .orElseThrow());
     }
 
     private static @org.jspecify.annotations.Nullable Object catching(ServerConfig config) {

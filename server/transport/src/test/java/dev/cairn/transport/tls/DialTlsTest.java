@@ -117,6 +117,7 @@ class DialTlsTest {
         Authority.write(authority.server("EC", "127.0.0.1"), directory.resolve("c"), directory.resolve("k"));
         var outcome = dev.cairn.config.CommandLine.read(
                 List.of(
+                        "--listen-peer-urls=https://127.0.0.1:0",
                         "--peer-cert-file=" + directory.resolve("c"),
                         "--peer-key-file=" + directory.resolve("k"),
                         "--tls-max-version=TLS1.2",
