@@ -101,6 +101,24 @@ class CommandLinesTest {
         assertThat(ours.out()).contains("should not resolve to the gateway listen addr");
     }
 
+    /** etcd's proxies start, and ignore the file. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "gateway start --trusted-ca-file=CA",
+                "gateway start --trusted-ca-file=CA --discovery-srv=d.invalid --insecure-discovery",
+                "grpc-proxy start --client-crl-file=CA",
+                "grpc-proxy start --client-crl-file=CA --auto-tls",
+                "grpc-proxy start --cacert=CA --endpoints=http://127.0.0.1:1"
+            })
+    void shouldRefuseAProtectionThatWouldHaveNoEffect(String line) {
+        String ca = Programs.real("fixtures").resolve("ca.crt").toString();
+        Command.Result ours = run(Programs.ours(), line.replace("CA", ca) + " --listen-addr=127.0.0.1:0");
+
+        assertThat(ours.exit()).isEqualTo(1);
+        assertThat(withoutLog(ours.err())).contains("would have no effect", "remove th");
+    }
+
     @Test
     void shouldSayThatLeasingIsNotSupported() {
         Command.Result ours = run(Programs.ours(), "grpc-proxy start --experimental-leasing-prefix=x/");

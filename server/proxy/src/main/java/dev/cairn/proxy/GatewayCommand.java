@@ -78,6 +78,12 @@ public final class GatewayCommand implements Subcommand {
     }
 
     private int start(FlagValues values) throws InterruptedException {
+        if (!values.text("trusted-ca-file").isEmpty()
+                && (values.text("discovery-srv").isEmpty() || values.bool("insecure-discovery"))) {
+            return CommandExit.failed("--trusted-ca-file would have no effect: the gateway verifies no clients, and"
+                    + " only the endpoints of --discovery-srv without --insecure-discovery; remove that setting, and"
+                    + " require certificates on the members\n");
+        }
         List<Backend> backends;
         try {
             backends = discovered(values);

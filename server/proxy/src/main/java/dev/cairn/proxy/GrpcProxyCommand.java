@@ -224,6 +224,11 @@ public final class GrpcProxyCommand implements Subcommand {
         if (!values.text("experimental-leasing-prefix").isEmpty()) {
             return "--experimental-leasing-prefix is not supported: the proxy does not keep keys under leases of its own";
         }
+        if (!values.text("client-crl-file").isEmpty()
+                && values.text("trusted-ca-file").isEmpty()) {
+            return "--client-crl-file would have no effect, because no certificates are required; name your CA in"
+                    + " --trusted-ca-file, or remove that setting";
+        }
         return null;
     }
 
@@ -275,7 +280,8 @@ public final class GrpcProxyCommand implements Subcommand {
                 .log();
     }
 
-    private GrpcProxy.Settings settings(FlagValues values, Logger log) throws UnknownNameException, TlsException {
+    private GrpcProxy.Settings settings(FlagValues values, Logger log)
+            throws ConfigException, UnknownNameException, TlsException {
         String certificate = values.text("cert");
         String key = values.text("key");
         String authorities = values.text("cacert");
@@ -303,6 +309,10 @@ public final class GrpcProxyCommand implements Subcommand {
                 values.duration("dial-keepalive-time"),
                 values.duration("dial-keepalive-timeout"),
                 values.bool("permit-without-stream"));
+        if (!(certificate + key + authorities).isEmpty() && !members.secured()) {
+            throw new ConfigException("--cacert, --cert and --key would have no effect, because the first endpoint has"
+                    + " no TLS; use endpoints with https://, or remove these settings");
+        }
         return new GrpcProxy.Settings(
                 members,
                 selfConnection(values),

@@ -76,7 +76,7 @@ public final class Upstream implements AutoCloseable {
             endpoints = List.copyOf(endpoints);
         }
 
-        boolean secured() {
+        public boolean secured() {
             String first = endpoints.isEmpty() ? "" : endpoints.get(0);
             if (first.startsWith("https://") || first.startsWith("unixs:")) {
                 return true;
