@@ -109,7 +109,7 @@ class SettingsComparisonTest {
         }
         if (!(outcome instanceof Outcome.Start start)) {
             if (NEEDS_TLS.matcher(setting.name()).matches()
-                    && outcome.toString().contains("has TLS; change or add")) {
+                    && outcome.toString().matches("(?s).*(would have|and has) no effect.*")) {
                 return false;
             }
             differences.add(form + " " + setting + " is refused: " + outcome + " " + launch.file());
