@@ -106,6 +106,51 @@ class MemberSeedTest {
         }
     }
 
+    /** The arguments of a restore stay in a manifest, and the restored cluster then loses all its volumes too. */
+    @Test
+    @MostlyWaits
+    void shouldNotDiscardTheRestoredClusterByRestoringTheSamePointAgain() throws IOException {
+        Path backups = Files.createDirectory(directory.resolve("backups"));
+        try (ServerProcess member = prepare("m0")) {
+            Map<String, String> variables = configure(
+                    member,
+                    "m0",
+                    List.of("--auto-join", "--backup-dir=" + backups, "--backup-archive"),
+                    "--initial-cluster=m0=" + member.peerUrl());
+            String point = "--to-revision=" + writeAndLoseVolume(member, backups, "old");
+            String copy = directory.resolve("copy").toString();
+            Command.run(List.of("cp", "-R", backups.toString(), copy), Group.LIMIT)
+                    .success();
+            String source = backups.toString();
+            String branch =
+                    seed(variables, source, point).success().replaceFirst("(?s).*(--branch=\\p{XDigit}+).*", "$1");
+            long newest = writeAndLoseVolume(member, backups, "new");
+
+            assertRefused(seed(variables, source, point), "An abandoned branch may have this point");
+            assertRefused(seed(variables, source, point, branch), "would discard");
+            assertRefused(seed(variables, copy, point), "would discard");
+            assertRefused(seed(variables, copy), "would discard");
+            assertThat(seed(variables, source).success()).contains("Restored revision " + newest);
+
+            writeAndLoseVolume(member, backups, "unwanted");
+            Etcdutl.ours("backup", "choose", source, branch).success();
+            assertThat(seed(variables, source, point, branch).success()).startsWith("Restored");
+        }
+    }
+
+    /** Returns the revision of the write, which the backups have. */
+    private static long writeAndLoseVolume(ServerProcess member, Path backups, String value) throws IOException {
+        long revision;
+        member.start();
+        try (Client client = new Client(member)) {
+            revision = client.put("key", value, 0);
+            new Backups(backups).awaitReached(new Target.AtRevision(revision), member);
+        }
+        member.terminate(Group.LIMIT);
+        member.withoutData();
+        return revision;
+    }
+
     /** The peer is a stand-in, whose answers stop the command between writing the files and putting them in place. */
     @Test
     void shouldLeaveNoMemberBehindUntilASnapshotIsRestoredCompletely() throws IOException {

@@ -1,5 +1,6 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.Marker;
@@ -9,9 +10,11 @@ import dev.cairn.config.BackupSettings;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.UploadSettings;
+import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -46,6 +49,22 @@ record OwnBackups(BackupSettings settings) {
         return Files.exists(settings.directory())
                 ? Optional.of(BackupSource.of(settings.directory(), null))
                 : Optional.empty();
+    }
+
+    /** The branches that are not abandoned, the newest last; empty if nothing can be restored from here. */
+    List<Branch> liveBranches(Path scratch) throws IOException {
+        Optional<BackupSource> backups = open();
+        if (backups.isEmpty()) {
+            return List.of();
+        }
+        try {
+            return backups.get().open(scratch, WorkProgress.UNSEEN).branches().stream()
+                    .filter(branch -> !branch.abandoned())
+                    .toList();
+        } catch (ArchiveException e) {
+            // Missing or damaged backups must not prevent a restore from another place.
+            return List.of();
+        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
@@ -24,6 +25,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A point in time as the source of a restore. Used once, by one thread. */
 final class PointSource implements RestoredDirectory.Source {
+    /** Can refuse the branch that has the point, before any data is restored. */
+    @FunctionalInterface
+    interface BranchCheck {
+        void check(Branch branch, Path scratch) throws IOException;
+    }
+
     private final BackupSource backups;
     private final Target target;
     private final OptionalLong branch;
@@ -35,6 +42,7 @@ final class PointSource implements RestoredDirectory.Source {
     private @Nullable DatabaseFile base;
     private List<String> damage = List.of();
     private long bump;
+    private BranchCheck branchCheck = (branch, scratch) -> {};
 
     /**
      * @param start maps the revision of the point to that of the new cluster; if they differ, history is dropped
@@ -65,10 +73,16 @@ final class PointSource implements RestoredDirectory.Source {
                 known.highestRevision(), known.newest().equals(Instant.MIN) ? now : known.newest(), now);
     }
 
+    /** Call before {@link #open}. */
+    void checkBranchWith(BranchCheck check) {
+        branchCheck = check;
+    }
+
     @Override
     public TableSource open(Path scratch) throws IOException {
         Selection selection = backups.open(scratch, progress);
         result = selection.find(target, branch, skipHashCheck);
+        branchCheck.check(result.branch(), scratch);
         PointInTime found = plan();
         damage = found.damage().stream().map(selection::describe).toList();
         // The search has compared the checksum.

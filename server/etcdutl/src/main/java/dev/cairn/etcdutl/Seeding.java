@@ -19,6 +19,7 @@ import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -99,6 +100,7 @@ final class Seeding {
                             ? new Link(Link.Kind.RESTORED, origin, Instant.now(), at)
                             : null,
                     progress);
+            state.checkBranchWith(this::refuseIfSuperseded);
             if (!destination.fill(state, cluster, progress)) {
                 return false;
             }
@@ -110,6 +112,21 @@ final class Seeding {
             abandon(own.orElseThrow(), state.found().branch());
         }
         return true;
+    }
+
+    /**
+     * The command stays configured after its restore. If the restored cluster is lost too, the same arguments would
+     * discard all that it has written, although its backups have that.
+     */
+    private void refuseIfSuperseded(Branch wanted, Path scratch) throws IOException {
+        List<Branch> live = own.isPresent() ? own.get().liveBranches(scratch.resolve("own")) : List.of();
+        if (!live.isEmpty() && live.stream().noneMatch(branch -> branch.contains(wanted.id()))) {
+            throw new IOException("this member's own backups continue with branch "
+                    + BackupDirectory.hex(live.get(live.size() - 1).id()) + ", whose data a restore of branch "
+                    + BackupDirectory.hex(wanted.id()) + " would discard. To keep that data, restore from the own"
+                    + " backups, without --to-time, --to-revision and --branch. To discard it, run 'etcdutl backup"
+                    + " choose' there, or give the member a new place for its backups");
+        }
     }
 
     /** An earlier restore may have gone beyond both the source and the date. Only its backups show that. */
