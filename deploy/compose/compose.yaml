@@ -23,6 +23,8 @@ x-cluster: &cluster
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
   ETCD_INITIAL_CLUSTER: infra1=http://infra1:2380,infra2=http://infra2:2380,infra3=http://infra3:2380
   ETCD_INITIAL_CLUSTER_TOKEN: etcd-cluster-1
+  # Keeps an hour of history. Without compaction, the store would grow until it refuses writes.
+  ETCD_AUTO_COMPACTION_RETENTION: 1h
   # A member with an empty volume founds, joins or repairs, as its peers' answers require. That is safe, because a
   # container never starts without its named volume.
   ETCD_AUTO_JOIN: "true"

@@ -1,5 +1,5 @@
-# A cluster of three members. Clients connect to etcd-client:2379. Members find each other by the DNS names of the
-# headless service. README.md in this directory has the runbooks.
+# A cluster of three members. Pods with the label etcd-client: "true" connect to etcd-client:2379. Members find each
+# other by the DNS names of the headless service. README.md in this directory has the runbooks.
 apiVersion: v1
 kind: Service
 metadata:
@@ -42,8 +42,9 @@ spec:
     matchLabels:
       app.kubernetes.io/name: etcd
 ---
-# Whoever reaches the peer port can change all data, whatever the users and roles. This admits only the members, if the
-# cluster's network plugin enforces policies.
+# Whoever reaches the peer port can change all data, and until there are users, so can whoever reaches the client port.
+# If the cluster's network plugin enforces policies, this admits only the members, and as clients the pods of this
+# namespace that have the label etcd-client: "true".
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -59,9 +60,15 @@ spec:
             matchLabels:
               app.kubernetes.io/name: etcd
       ports:
-        - port: 2380
-    - ports:
         - port: 2379
+        - port: 2380
+    - from:
+        - podSelector:
+            matchLabels:
+              etcd-client: "true"
+      ports:
+        - port: 2379
+    - ports:
         - port: 2381
 ---
 apiVersion: apps/v1
@@ -124,6 +131,8 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --initial-cluster=etcd-0=http://etcd-0.etcd.$(POD_NAMESPACE).svc:2380,etcd-1=http://etcd-1.etcd.$(POD_NAMESPACE).svc:2380,etcd-2=http://etcd-2.etcd.$(POD_NAMESPACE).svc:2380
             - --initial-cluster-token=etcd-cluster-1
+            # Keeps an hour of history. Without compaction, the store would grow until it refuses writes.
+            - --auto-compaction-retention=1h
             # A member with an empty volume founds, joins or repairs, as its peers' answers require. That is safe,
             # because a pod never starts without its claim.
             - --auto-join

@@ -83,5 +83,35 @@ class SystemdTest(ContainerTest):
         self.assertNotEqual(attempt("podman", "exec", machine.id, "systemctl", "start", "etcd").returncode, 0)
         self.assertIn("cannot fetch cluster info", (root / "output").read_text())
         systemctl("stop", "etcd")
-        (root / "etc/default/etcd.founded").unlink()
+        founded = root / "etc/default/etcd.founded"
+        founded.unlink()
         systemctl("start", "etcd")
+        systemctl("stop", "etcd")
+
+        def assert_refused(reason):
+            (root / "output").write_text("")
+            self.assertNotEqual(attempt("podman", "exec", machine.id, "systemctl", "start", "etcd").returncode, 0)
+            self.assertIn(reason, (root / "output").read_text())
+            systemctl("stop", "etcd")
+            systemctl("reset-failed")
+
+        # The member switches to a configuration file, which at first does not name the unit's data directory.
+        founded.unlink()
+        (root / "etc/default/etcd").write_text("ETCD_CONFIG_FILE=/etc/etcd.yml\nCAIRN_JAVA_HOME=/opt/java\n")
+        (root / "etc/etcd.yml").write_text("wal-dir: /srv/wal/etcd\n")
+        assert_refused("data-dir: /var/lib/etcd")
+        (root / "etc/etcd.yml").write_text("wal-dir: /srv/wal/etcd\ndata-dir: /var/lib/etcd\n")
+        systemctl("start", "etcd")
+        systemctl("stop", "etcd")
+        for name in ("var/lib/etcd/member", "srv/wal/etcd"):
+            shutil.rmtree(root / name)
+        assert_refused("cannot fetch cluster info")
+
+        # With the flag, the variable would prevent the next start.
+        founded.unlink()
+        (root / "etc/default/etcd").write_text("CAIRN_JAVA_HOME=/opt/java\n")
+        (root / "units/etcd.service.d/flags.conf").write_text(
+            "[Service]\nExecStart=\nExecStart=/opt/cairn/bin/etcd --initial-cluster-state=new\n")
+        systemctl("daemon-reload")
+        systemctl("start", "etcd")
+        self.assertFalse(founded.exists())

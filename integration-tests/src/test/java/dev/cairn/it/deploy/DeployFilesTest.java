@@ -70,11 +70,13 @@ class DeployFilesTest {
 
     @Test
     void shouldUnderstandTheVariablesOfTheUnitAndOfTheKubeadmExample() throws Exception {
-        assertThat(understood(List.of(), variablesOf("systemd/etcd.default")).name())
-                .isEqualTo("default");
+        ServerConfig single = understood(List.of(), variablesOf("systemd/etcd.default"));
+        assertThat(single.name()).isEqualTo("default");
+        assertThat(single.autoCompactionPeriod()).hasHours(1);
         ServerConfig member = understood(List.of(), variablesOf("kubeadm/etcd.env"));
         assertThat(member.initialClusterMembers()).hasSize(3);
         assertThat(member.clientCertAuth()).isTrue();
+        assertThat(member.autoCompactionPeriod()).as("Kubernetes compacts").isZero();
         String unit = Files.readString(DEPLOY.resolve("systemd/etcd.service"));
         assertThat(unit).contains("Type=notify\n", "EnvironmentFile=-/etc/default/etcd\n");
     }
@@ -94,6 +96,15 @@ class DeployFilesTest {
         assertThat(member.initialClusterMembers().get(member.name()))
                 .as("what a member advertises is what the others know of it")
                 .isEqualTo(member.initialAdvertisePeerUrls());
+        assertThat(member.autoCompactionPeriod()).hasHours(1);
+        assertThat(member.autoJoin()).isTrue();
+    }
+
+    @Test
+    void shouldUnderstandTheExampleOfAConfigurationFile() {
+        ServerConfig member =
+                understood(List.of("--config-file=" + DEPLOY.resolve("src/conf/etcd.conf.yml")), Map.of());
+        assertThat(member.autoCompactionPeriod()).hasHours(1);
     }
 
     /** Kubernetes kills a container whose startup or liveness probe keeps failing. */
@@ -156,6 +167,8 @@ class DeployFilesTest {
         }
         ServerConfig member = understood(List.of(), variables);
         assertThat(member.initialClusterMembers().get(member.name())).isEqualTo(member.initialAdvertisePeerUrls());
+        assertThat(member.autoCompactionPeriod()).hasHours(1);
+        assertThat(member.autoJoin()).isTrue();
     }
 
     /** A unit with {@code Type=notify} waits for this message. */

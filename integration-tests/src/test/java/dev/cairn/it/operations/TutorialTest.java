@@ -98,10 +98,21 @@ class TutorialTest {
         Command restored = startCluster();
         step("get --prefix");
         restored.stop(LIMIT);
+        refuseToFoundAgain();
 
         run(page.commands("rm -r")).success();
         assertThat(directory.toFile().list()).containsExactly("bin");
         assertThat(page.isFinished()).isTrue();
+    }
+
+    /** The page does not show this: the cluster compacts, and does not begin anew after it has lost its data. */
+    private void refuseToFoundAgain() {
+        assertThat(directory.resolve("tutorial/cluster/m1.log"))
+                .content()
+                .contains("\"auto-compaction-retention\":\"1h0m0s\"");
+        assertThat(run("rm -r tutorial/cluster/m?.etcd; bin/local-cluster tutorial/cluster")
+                        .err())
+                .contains("has run a cluster, but no member has data");
     }
 
     private Command startServer() {
