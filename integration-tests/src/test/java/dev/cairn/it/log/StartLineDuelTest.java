@@ -55,11 +55,11 @@ class StartLineDuelTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "--snapshot-count=7 --v2-deprecation=gone",
+                "--snapshot-count=7 --v2-deprecation=gone --cors=*",
                 "--auto-compaction-retention=90m --feature-gates=CompactHashCheck=true,LeaseCheckpoint=false "
                         + "--cors=http://a.example:80,http://b.example:80 --max-request-bytes=100000 --election-timeout=1500 --pre-vote=false",
                 "--auto-compaction-mode=revision --auto-compaction-retention=1000 --quota-backend-bytes=100000000 "
-                        + "--corrupt-check-time=1h --max-learners=2 --host-whitelist=localhost,127.0.0.1 --initial-cluster-token=other"
+                        + "--corrupt-check-time=1h --max-learners=2 --host-whitelist=localhost,127.0.0.1 --initial-cluster-token=other --cors=*"
             })
     void shouldLogTheSameFieldsAsEtcd(String flags) {
         Map<String, String> real = fields("real", Programs.real("etcd"), flags.split(" "));

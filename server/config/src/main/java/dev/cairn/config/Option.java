@@ -148,7 +148,7 @@ final class Option<T> {
             case SIGNED -> GoSyntax.signed(text);
             case DURATION -> duration(text);
             case URLS -> text.isEmpty() ? List.of() : List.copyOf(new TreeSet<>(EtcdUrl.parseList(text)));
-            case ORIGINS -> origins(text);
+            case ORIGINS -> text.isEmpty() ? List.of() : origins(text);
             case HOSTS, STRINGS -> text.isEmpty() ? List.of() : List.of(text.split(",", -1));
             case CHOICE -> choice(text);
             case GATES -> gates(text);
@@ -182,9 +182,12 @@ final class Option<T> {
             return List.of("*");
         }
         List<String> origins = new ArrayList<>();
-        for (EtcdUrl url : EtcdUrl.parseList(text)) {
-            origins.add(url.text());
+        for (String part : text.split(",", -1)) {
+            // Browsers leave out the default port, which the URL of a member must have.
+            boolean lacksPort = part.trim().matches("[a-zA-Z][a-zA-Z0-9+.-]*://([\\w.-]+|\\[[0-9a-fA-F:.]+])");
+            origins.add(lacksPort ? part.trim() : EtcdUrl.parse(part).text());
         }
+        origins.sort(null);
         return origins;
     }
 

@@ -372,14 +372,15 @@ final class Options {
             "Comma-separated TLS 1.2 cipher suites (empty means the defaults of the Java runtime).");
     static final Option<List<String>> CORS = origins(
             "cors",
-            "*",
+            "",
             Section.SECURITY,
-            "Comma-separated origins allowed for cross-origin requests (empty or * allows all).");
+            "Comma-separated origins, such as https://example.com, whose web pages may call the client port (* allows all).");
     static final Option<List<String>> HOST_WHITELIST = hosts(
             "host-whitelist",
             "*",
             Section.SECURITY,
-            "Comma-separated host names accepted in requests without TLS (empty or * allows all).");
+            "Comma-separated host names accepted in requests without TLS. Empty or * allows all, except to browsers, which"
+                    + " may use only listed or advertised names, localhost and IP addresses.");
     static final Option<String> TLS_MIN_VERSION =
             string("tls-min-version", "TLS1.2", Section.SECURITY, "Minimum TLS version: TLS1.2 or TLS1.3.");
     static final Option<String> TLS_MAX_VERSION = string(

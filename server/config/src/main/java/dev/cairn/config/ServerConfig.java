@@ -504,12 +504,12 @@ public final class ServerConfig {
 
     // Security and authentication
 
-    /** Origins allowed by CORS; empty or a star for all. */
+    /** Origins whose pages may call the client port; a star stands for all. */
     public List<String> corsOrigins() {
         return values.get(Options.CORS);
     }
 
-    /** Host names accepted in requests without TLS; empty or a star for all. */
+    /** Host names accepted in requests without TLS; empty or a star for all, unless a browser sends them. */
     public List<String> hostWhitelist() {
         return values.get(Options.HOST_WHITELIST);
     }

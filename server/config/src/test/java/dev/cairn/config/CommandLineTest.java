@@ -85,7 +85,6 @@ class CommandLineTest {
                 "--listen-client-urls=127.0.0.1:2379 | invalid value \"127.0.0.1:2379\" for flag -listen-client-urls: parse \"127.0.0.1:2379\": first path segment in URL cannot contain colon",
                 "--listen-client-urls=http://127.0.0.1:abc | invalid value \"http://127.0.0.1:abc\" for flag -listen-client-urls: parse \"http://127.0.0.1:abc\": invalid port \":abc\" after host",
                 "--listen-client-urls=http://127.0.0.1:1, | invalid value \"http://127.0.0.1:1,\" for flag -listen-client-urls: URL scheme must be http, https, unix, or unixs:",
-                "--cors= | invalid value \"\" for flag -cors: URL scheme must be http, https, unix, or unixs:",
                 "--cors=foo | invalid value \"foo\" for flag -cors: URL scheme must be http, https, unix, or unixs: foo",
                 "--feature-gates=Foo=true | invalid value \"Foo=true\" for flag -feature-gates: unrecognized feature gate: Foo",
                 "--feature-gates=Foo | invalid value \"Foo\" for flag -feature-gates: missing bool value for Foo",
@@ -217,7 +216,8 @@ class CommandLineTest {
                 names.add(cells[0]);
                 assertThat(option.environmentName()).isEqualTo(cells[1]);
                 if (!cells[3].equals("ignored")) {
-                    assertThat(option.defaultText).as(cells[0]).isEqualTo(cells[2]);
+                    // etcd lets the pages of all sites call a member.
+                    assertThat(option.defaultText).as(cells[0]).isEqualTo(option == Options.CORS ? "" : cells[2]);
                     assertThat(option.fileKey == null ? "(none)" : option.fileKey)
                             .as(cells[0])
                             .isEqualTo(cells[4]);
@@ -232,6 +232,14 @@ class CommandLineTest {
                 .filteredOn(o -> o != Options.DISCOVERY && o != Options.DISCOVERY_PROXY && o != Options.ENABLE_V2)
                 .extracting(o -> o.name)
                 .containsExactlyInAnyOrderElementsOf(names);
+    }
+
+    @Test
+    void shouldReadOriginsAsBrowsersSendThem() {
+        assertThat(config("--cors=https://b.example, http://[::1],http://a.example:81")
+                        .corsOrigins())
+                .containsExactly("http://[::1]", "http://a.example:81", "https://b.example");
+        assertThat(config("--cors=").corsOrigins()).isEmpty();
     }
 
     @Test

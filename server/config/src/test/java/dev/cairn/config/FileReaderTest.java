@@ -206,7 +206,7 @@ class FileReaderTest {
     void shouldKeepDefaultsForEmptyValues() throws IOException {
         assertThat(config("max-wals: 5\nname:\n").name()).isEqualTo("default");
 
-        assertThat(config("name: a\ncors: \"\"\n").corsOrigins()).containsExactly("*");
+        assertThat(config("name: a\ncors: \"\"\n").corsOrigins()).isEmpty();
         assertThat(config("name: a\nhost-whitelist: \"\"\n").hostWhitelist()).containsExactly("*");
         assertThat(config("name: a\nlisten-client-urls: \"\"\n").listenClientUrls())
                 .isEqualTo(config("name: a").listenClientUrls())
