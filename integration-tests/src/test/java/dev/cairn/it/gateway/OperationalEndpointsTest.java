@@ -69,6 +69,18 @@ class OperationalEndpointsTest {
     }
 
     @Test
+    void shouldShowNoValueOfTheCommandLine() throws Exception {
+        String[] flags = {"--enable-pprof", "--discovery-user", "HIDDEN", "--discovery-password=HIDDEN"};
+        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory, flags)) {
+            for (String page : new String[] {"/debug/vars", "/debug/pprof/cmdline"}) {
+                assertThat(new String(get(server.clientUrl() + page).body(), StandardCharsets.UTF_8))
+                        .contains("--discovery-password")
+                        .doesNotContain("HIDDEN");
+            }
+        }
+    }
+
+    @Test
     void shouldServeTheEndpointsAsEtcdDoes() throws Exception {
         try (HttpDuel duel = new HttpDuel(directory)) {
             for (String page : PATHS) {

@@ -19,9 +19,6 @@ import dev.cairn.transport.net.ClientPort;
 import dev.cairn.transport.profile.ProfileHandlers;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +38,9 @@ record ClientPortHandlers(ServerResources resources, MemberCore core, MemberHeal
         GrpcMetrics calls = resources.metrics.grpc(services, config.extensiveMetrics());
         Router pages = pages(Router.guarded(config.corsOrigins(), config.hostWhitelist()));
         StatusHandlers.addVersion(pages, () -> PeerPortHandlers.versions(replication.cluster()));
-        StatusHandlers.addVariables(pages, new DebugVariables(replication.control(), commandLine())::read);
+        StatusHandlers.addVariables(pages, new DebugVariables(replication.control())::read);
         if (config.servesProfiles()) {
-            new ProfileHandlers(resources.pools.profiler, commandLine()).addTo(pages);
+            new ProfileHandlers(resources.pools.profiler).addTo(pages);
         }
         if (config.enableGrpcGateway()) {
             addGateway(pages, services, calls);
@@ -85,15 +82,6 @@ record ClientPortHandlers(ServerResources resources, MemberCore core, MemberHeal
     private static boolean namesUser(@Nullable HttpConnection connection) {
         String name = connection == null ? null : PeerCertificate.commonName(connection.session());
         return name != null && !name.isEmpty();
-    }
-
-    private static List<String> commandLine() {
-        try {
-            // ProcessHandle truncates long command lines.
-            return List.of(Files.readString(Path.of("/proc/self/cmdline")).split("\0"));
-        } catch (IOException e) {
-            return ProcessHandle.current().info().commandLine().stream().toList();
-        }
     }
 
     /** The pages that the metrics URLs serve too. */

@@ -6,6 +6,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.raft.RaftStatus;
+import dev.cairn.transport.profile.FlagNames;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
@@ -16,16 +17,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The variables under {@code /debug/vars}, with etcd's names: the command line, the limit of open files, memory figures
+ * The variables under {@code /debug/vars}, with etcd's names: the names of the flags, the limit of open files, memory figures
  * as far as a Java process has equivalents, and the state of the Raft core. Thread-safe.
  */
 final class DebugVariables {
     private final RaftGroup raft;
-    private final List<String> commandLine;
+    private final List<String> commandLine = FlagNames.ofProcess();
 
-    DebugVariables(RaftGroup raft, List<String> commandLine) {
+    DebugVariables(RaftGroup raft) {
         this.raft = raft;
-        this.commandLine = List.copyOf(commandLine);
     }
 
     /** The variables as JSON texts. The Raft state is left out if the Raft core does not answer. */

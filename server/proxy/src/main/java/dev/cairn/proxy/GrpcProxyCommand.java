@@ -270,10 +270,7 @@ public final class GrpcProxyCommand implements Subcommand {
         if (!values.bool("enable-pprof")) {
             return;
         }
-        new ProfileHandlers(
-                        ThreadPools.create("etcd-profile", 1, PROFILES_WAITING_MAX),
-                        ProcessHandle.current().info().commandLine().stream().toList())
-                .addTo(pages);
+        new ProfileHandlers(ThreadPools.create("etcd-profile", 1, PROFILES_WAITING_MAX)).addTo(pages);
         log.atInfo()
                 .setMessage("gRPC proxy enabled pprof")
                 .addKeyValue("path", "/debug/pprof")

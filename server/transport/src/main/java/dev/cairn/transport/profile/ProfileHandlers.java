@@ -42,7 +42,7 @@ public final class ProfileHandlers {
             <li><a href='profile'>profile</a>: recording of the JDK's flight recorder, settings "profile", 30 seconds or as many as the
             parameter seconds says; for JDK Mission Control or the command jfr</li>
             <li><a href='trace'>trace</a>: the same with settings "default", 1 second</li>
-            <li><a href='cmdline'>cmdline</a>: the command line of the process</li>
+            <li><a href='cmdline'>cmdline</a>: the program and the names of its flags</li>
             </ul>
             </body>
             </html>
@@ -50,16 +50,12 @@ public final class ProfileHandlers {
 
     private final Executor executor;
     private final FlightRecorder recorder;
-    private final List<String> commandLine;
+    private final List<String> commandLine = FlagNames.ofProcess();
 
-    /**
-     * @param executor runs slow reports; one thread is enough
-     * @param commandLine the command line of the process
-     */
-    public ProfileHandlers(Executor executor, List<String> commandLine) {
+    /** @param executor runs slow reports; one thread is enough */
+    public ProfileHandlers(Executor executor) {
         this.executor = executor;
         this.recorder = new FlightRecorder(executor);
-        this.commandLine = List.copyOf(commandLine);
     }
 
     private interface Report {
