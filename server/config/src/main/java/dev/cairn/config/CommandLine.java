@@ -266,7 +266,11 @@ public final class CommandLine {
                 text = SavedText.choose(option, written, text, notices);
                 values.put(option, option.parse(text));
                 notices.add(Notice.info(
-                        "recognized and used environment variable", "variable-name", variable, "variable-value", text));
+                        "recognized and used environment variable",
+                        "variable-name",
+                        variable,
+                        "variable-value",
+                        shown(option, text)));
                 if (text.contains(" #")) {
                     notices.add(Notice.warn(
                             "environment variable may hold a comment; put comments on separate lines",
@@ -281,11 +285,17 @@ public final class CommandLine {
             }
         }
         for (Map.Entry<String, String> entry : unknown.entrySet()) {
+            // Nothing tells whether the value is a secret, as that of ETCD_ROOT_PASSWORD is.
             notices.add(Notice.warn(
                     "unrecognized environment variable",
                     "environment-variable",
-                    entry.getKey() + "=" + entry.getValue()));
+                    entry.getKey() + (entry.getValue().isEmpty() ? "=" : "=***")));
         }
         return error == null ? null : failed(error);
+    }
+
+    /** A value for the log, without a password of its own or in a URL. */
+    private static String shown(Option<?> option, String text) {
+        return option == Options.DISCOVERY_PASSWORD ? "***" : text.replaceFirst("^(\\w+://)?.*:.*@", "$1***@");
     }
 }

@@ -421,7 +421,18 @@ class CommandLineTest {
                                 "variable-value",
                                 "env"),
                         Notice.warn("unrecognized environment variable", "environment-variable", "ETCD_DATA_DIR="),
-                        Notice.warn("unrecognized environment variable", "environment-variable", "ETCD_NOPE=x"));
+                        Notice.warn("unrecognized environment variable", "environment-variable", "ETCD_NOPE=***"));
+    }
+
+    @Test
+    void shouldLogNoPasswordOfAVariable() {
+        ServerConfig config = config(Map.of(
+                "ETCD_DISCOVERY_PASSWORD", "HIDDEN",
+                "ETCD_DISCOVERY_PROXY", "http://user:HIDDEN@127.0.0.1:1",
+                "ETCD_ROOT_PASSWORD", "HIDDEN"));
+        assertThat(config.notices().toString())
+                .contains("ETCD_DISCOVERY_PASSWORD", "http://***@127.0.0.1:1", "ETCD_ROOT_PASSWORD")
+                .doesNotContain("HIDDEN");
     }
 
     @Test

@@ -55,7 +55,7 @@ public final class V2Registry implements Registry {
         if (!settings.proxy().isEmpty()) {
             LOG.atInfo()
                     .setMessage("running proxy with discovery")
-                    .addKeyValue("proxy-url", settings.proxy())
+                    .addKeyValue("proxy-url", settings.proxy().replaceFirst("[^/]*@", ""))
                     .log();
         }
         Discovery discovery = new Discovery(registry, memberId);
