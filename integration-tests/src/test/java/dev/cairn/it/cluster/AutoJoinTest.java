@@ -7,9 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.crash.DataFiles;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.Ports;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -101,6 +105,28 @@ class AutoJoinTest {
             assertThat(second.logTail()).contains("root has another password");
             assertThat(group.ctlUntilDone(1, ROOT, "get", "key")).contains("value");
             assertThat(group.ctl(1, "--user=root:another", "get", "key").err()).contains("authentication failed");
+        }
+    }
+
+    @Test
+    void shouldJoinWithoutSendingRootsPassword() throws IOException {
+        String password = "horse-battery-staple";
+        String file = passwordFlag("root", password);
+        try (Group group = Group.unstarted(directory, List.of(FLAG), ours())) {
+            ServerProcess first = group.member(0);
+            int behind = Ports.next();
+            try (RecordingRelay link =
+                    new RecordingRelay(URI.create(first.peerUrl()).getPort(), behind)) {
+                first.withFlags(group.flags(0, "new", FLAG, file, "--listen-peer-urls=http://127.0.0.1:" + behind))
+                        .start();
+                ServerProcess second = group.member(group.prepare(ours()));
+                begin(second.withFlags(group.flags(1, "new", FLAG, file)));
+                awaitLine(second, JOINED);
+
+                String encoded = Base64.getEncoder().encodeToString(password.getBytes(StandardCharsets.UTF_8));
+                assertThat(link.recorded()).contains("POST /cairn/replace");
+                assertThat(link.recorded() + first.log() + second.log()).doesNotContain(password, encoded);
+            }
         }
     }
 

@@ -221,7 +221,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** The HTTP endpoints of the peer port. */
     HttpHandler peerContent() {
-        return PeerPortHandlers.of(resources, core, services.promotion(), logins, extensions);
+        return PeerPortHandlers.of(resources, core, services.promotion(), extensions);
     }
 
     /** Completes when the member has published its attributes to the cluster and may serve clients. */

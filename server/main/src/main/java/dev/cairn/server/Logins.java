@@ -1,7 +1,5 @@
 package dev.cairn.server;
 
-import dev.cairn.auth.AuthException;
-import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.auth.password.PasswordVerifier;
 import dev.cairn.member.AccessControl;
@@ -16,9 +14,6 @@ import dev.cairn.telemetry.tracing.Tracing;
 import dev.cairn.threads.FairExecutor;
 import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.Requesters;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 
 /** Checks and hashes passwords for the services. Created by one thread; the parts that it returns are thread-safe. */
 final class Logins {
@@ -51,26 +46,6 @@ final class Logins {
     /** @param proposer has the permissions of root */
     InitialRoot initialRoot(String password, Proposer proposer) {
         return new InitialRoot(password, hasher, control.users()::snapshot, proposer, inTurn.of(this));
-    }
-
-    /** Whether a caller with this password of root, or with none, could add a member through the client port. */
-    CompletionStage<Boolean> mayAddMembers(@Nullable String rootPassword) {
-        AuthSnapshot now = control.users().snapshot();
-        if (!now.isEnabled() || rootPassword == null) {
-            return CompletableFuture.completedFuture(!now.isEnabled());
-        }
-        try {
-            return verifier.verify(
-                            now.passwordOf(AuthSnapshot.ROOT),
-                            rootPassword,
-                            now.revision(),
-                            inTurn.of(this),
-                            () -> false)
-                    .exceptionally(failure -> false);
-        } catch (AuthException e) {
-            // Root has no password.
-            return CompletableFuture.completedFuture(false);
-        }
     }
 
     /** The parts that the v2 API needs for users. */

@@ -19,12 +19,7 @@ import java.util.List;
 final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
-    static HttpHandler of(
-            ServerResources resources,
-            MemberCore core,
-            Promotion promotion,
-            Logins logins,
-            List<Extension> extensions) {
+    static HttpHandler of(ServerResources resources, MemberCore core, Promotion promotion, List<Extension> extensions) {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();
@@ -41,7 +36,10 @@ final class PeerPortHandlers {
                         cluster, hashes, reads, promotion, resources.pools.fullScans, replication::isReplica)
                 .router(forwarding, () -> versions(cluster));
         extensions.forEach(extension -> extension.addPeerRoutes(router));
-        resources.peers.repairs().addTo(router, core.replacements(), logins::mayAddMembers);
+        resources
+                .peers
+                .repairs()
+                .addTo(router, core.replacements(), core.accessControl().users()::snapshot);
         return router;
     }
 

@@ -78,7 +78,7 @@ public final class PeerLinks implements AutoCloseable {
                 loops.dials());
         this.client = new PeerClient(network.withBlocking(requestThreads));
         this.queries = new PeerQueries(client);
-        this.repairs = new PeerRepairs(client, config.initialRootPasswordFile().orElse(null));
+        this.repairs = new PeerRepairs(client, config.initialRootPasswordFile().orElse(null), fileThreads);
         this.metrics = metrics;
         this.onRemoved = onRemoved;
     }

@@ -2,9 +2,13 @@ package dev.cairn.cluster.peer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.protobuf.ByteString;
+import dev.cairn.auth.AuthException;
+import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.config.PasswordFile;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.repair.Obstacle;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.Repair;
 import dev.cairn.member.repair.RepairFormat;
@@ -24,7 +28,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +35,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -58,8 +62,11 @@ public final class PeerRepairs implements Repair.Transport {
 
     private static final String PRESENCE = "/cairn/presence";
 
-    /** Carries root's password in Base64, in the requests of a member that joins. */
-    private static final String ROOT_PASSWORD = "x-cairn-root-password";
+    /** Serves a challenge of {@link RootProofs}, or 204 if a proof would make no difference. */
+    private static final String CHALLENGE = "/cairn/challenge";
+
+    /** Carries the answer to that challenge, in the requests of a member that joins. */
+    private static final String ROOT_PROOF = "x-cairn-root-proof";
 
     /**
      * No connection is kept. A name may lead to another machine for a while, and requests that repeat each second would
@@ -73,49 +80,75 @@ public final class PeerRepairs implements Repair.Transport {
     /** Shorter, because a peer dials while the member waits for its response. */
     private static final Duration DIAL_LIMIT = Duration.ofSeconds(3);
 
-    /** Decides whether a sender without a peer certificate has the authority that adding a member needs. */
-    public interface Authority {
-        /** @param rootPassword what the sender claims to be root's password; null if it has sent none */
-        CompletionStage<Boolean> mayAddMembers(@Nullable String rootPassword);
-    }
-
     private final PeerClient client;
     private final @Nullable Path rootPasswordFile;
+    private final Executor hashing;
     private final String token = UUID.randomUUID().toString();
+    private final RootProofs proofs = new RootProofs(System::nanoTime);
 
-    public PeerRepairs(PeerClient client, @Nullable Path rootPasswordFile) {
+    /** For a caller that does not join. */
+    public PeerRepairs(PeerClient client) {
+        this(client, null, Runnable::run);
+    }
+
+    /** @param hashing reads the password file and hashes the password */
+    PeerRepairs(PeerClient client, @Nullable Path rootPasswordFile, Executor hashing) {
         this.client = client;
         this.rootPasswordFile = rootPasswordFile;
+        this.hashing = hashing;
     }
 
     @Override
     public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply) {
         String path = Objects.requireNonNull(PATHS.get(request.mode()));
-        Map<String, String> headers = request.joins() ? withCredentials() : ONE_REQUEST;
-        client.exchange("POST", url, path, headers, RepairFormat.encode(request), LIMIT)
-                .whenComplete((response, failure) -> {
-                    ReplaceResponse answer = response == null ? null : decode(response);
+        byte[] body = RepairFormat.encode(request);
+        Path file = rootPasswordFile;
+        CompletableFuture<@Nullable ReplaceResponse> asked = request.joins() && file != null
+                ? get(url, CHALLENGE)
+                        .thenComposeAsync(challenge -> postWithProof(url, path, body, file, challenge), hashing)
+                : post(url, path, ONE_REQUEST, body);
+        asked.whenComplete((answer, failure) -> {
+            if (failure != null) {
+                LOG.debug("repair: no answer from {}: {}", url, failure.toString());
+            }
+            reply.accept(answer);
+        });
+    }
+
+    private CompletableFuture<@Nullable ReplaceResponse> post(
+            String url, String path, Map<String, String> headers, byte[] body) {
+        return client.exchange("POST", url, path, headers, body, LIMIT)
+                .<@Nullable ReplaceResponse>thenApply(response -> {
+                    ReplaceResponse answer = decode(response);
                     if (answer == null) {
-                        LOG.debug("repair: no answer from {}: {}", url, response == null ? failure : response.status());
+                        LOG.debug("repair: no answer from {}: {}", url, response.status());
                     }
-                    reply.accept(answer);
+                    return answer;
                 });
     }
 
     /** Reads the file each time, so that a corrected password needs no restart. */
-    private Map<String, String> withCredentials() {
-        if (rootPasswordFile == null) {
-            return ONE_REQUEST;
+    private CompletableFuture<@Nullable ReplaceResponse> postWithProof(
+            String url, String path, byte[] body, Path passwordFile, PeerClient.Reply challenge) {
+        if (challenge.status() == 404) {
+            // An earlier build wants the password itself, and does not get it. It leaves the decision to the other
+            // peers.
+            return post(url, path, ONE_REQUEST, body)
+                    .<@Nullable ReplaceResponse>thenApply(
+                            answer -> answer != null && answer.refusal().obstacle() == Obstacle.NOT_ENTITLED
+                                    ? ReplaceResponse.UNKNOWN
+                                    : answer);
         }
-        try {
-            byte[] password = PasswordFile.read(rootPasswordFile).getBytes(StandardCharsets.UTF_8);
-            Map<String, String> headers = new HashMap<>(ONE_REQUEST);
-            headers.put(ROOT_PASSWORD, Base64.getEncoder().encodeToString(password));
-            return headers;
-        } catch (IOException e) {
-            LOG.warn("join: {}", e.getMessage());
-            return ONE_REQUEST;
+        Map<String, String> headers = new HashMap<>(ONE_REQUEST);
+        if (challenge.status() == 200) {
+            try {
+                String text = new String(challenge.body(), StandardCharsets.UTF_8);
+                headers.put(ROOT_PROOF, RootProofs.prove(PasswordFile.read(passwordFile), text, path, body));
+            } catch (IOException e) {
+                LOG.warn("join: {}", e.getMessage());
+            }
         }
+        return post(url, path, headers, body);
     }
 
     private CompletableFuture<PeerClient.Reply> get(String url, String path) {
@@ -203,14 +236,19 @@ public final class PeerRepairs implements Repair.Transport {
     }
 
     /** Adds what the peer URLs serve while the member runs. */
-    public void addTo(Router router, Replacements replacements, Authority authority) {
+    public void addTo(Router router, Replacements replacements, Supplier<AuthSnapshot> users) {
         addIdentity(router, replacements::presence);
+        router.get(CHALLENGE, request -> {
+            AuthSnapshot now = users.get();
+            String challenge = now.isEnabled() && !isCertified(request) ? proofs.challenge(hashOfRoot(now)) : null;
+            return completedFuture(challenge == null ? HttpResponse.empty(204) : HttpResponse.plain(200, challenge));
+        });
         PATHS.forEach((mode, path) -> router.any(
-                path, PeerHandlers.forMethod("POST", request -> serve(request, mode, replacements, authority))));
+                path, PeerHandlers.forMethod("POST", request -> serve(request, mode, replacements, users.get()))));
     }
 
-    private static CompletionStage<HttpResponse> serve(
-            HttpRequest http, Mode mode, Replacements replacements, Authority authority) {
+    private CompletionStage<HttpResponse> serve(
+            HttpRequest http, Mode mode, Replacements replacements, AuthSnapshot users) {
         ReplaceRequest request;
         try {
             request = RepairFormat.request(http.body(), mode);
@@ -220,25 +258,36 @@ public final class PeerRepairs implements Repair.Transport {
         CompletableFuture<HttpResponse> response = new CompletableFuture<>();
         Consumer<ReplaceResponse> reply =
                 answer -> response.complete(HttpResponse.of(200, "application/json", RepairFormat.encode(answer)));
-        HttpConnection connection = http.connection();
-        SSLSession session = connection == null ? null : connection.session();
-        boolean certified = session != null && PeerCertificate.of(session) != null;
-        CompletionStage<Boolean> mayAdd = certified || !request.joins()
-                ? completedFuture(certified)
-                : authority.mayAddMembers(rootPassword(http));
-        return mayAdd.thenCompose(allowed -> {
-            replacements.serve(request, sender(session), allowed, reply);
-            return response;
-        });
+        boolean mayAdd = isCertified(http) || (request.joins() && hasAuthorityOfRoot(http, users));
+        replacements.serve(request, sender(session(http)), mayAdd, reply);
+        return response;
     }
 
-    private static @Nullable String rootPassword(HttpRequest http) {
-        String encoded = http.header(ROOT_PASSWORD);
+    /** Whether the sender could add a member through the client port. */
+    private boolean hasAuthorityOfRoot(HttpRequest http, AuthSnapshot users) {
+        String proof = http.header(ROOT_PROOF);
+        return !users.isEnabled()
+                || (proof != null && proofs.accepts(hashOfRoot(users), proof, http.path(), http.body()));
+    }
+
+    /** Empty if root has no password. */
+    private static String hashOfRoot(AuthSnapshot users) {
         try {
-            return encoded == null ? null : new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
-        } catch (IllegalArgumentException e) {
-            return null;
+            ByteString hash = users.passwordOf(AuthSnapshot.ROOT);
+            return hash == null ? "" : hash.toStringUtf8();
+        } catch (AuthException e) {
+            return "";
         }
+    }
+
+    private static boolean isCertified(HttpRequest http) {
+        SSLSession session = session(http);
+        return session != null && PeerCertificate.of(session) != null;
+    }
+
+    private static @Nullable SSLSession session(HttpRequest http) {
+        HttpConnection connection = http.connection();
+        return connection == null ? null : connection.session();
     }
 
     /**

@@ -51,7 +51,7 @@ public final class ListedPeers implements AutoCloseable {
                 PeerRoutes.DIRECT,
                 loops.names(),
                 loops.dials()));
-        PeerRepairs peers = new PeerRepairs(client, null);
+        PeerRepairs peers = new PeerRepairs(client);
         transport = (url, reply) -> peers.presenceAt(url, presence -> reply.accept(asFounder(presence)));
     }
 

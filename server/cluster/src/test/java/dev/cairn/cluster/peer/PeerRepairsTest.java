@@ -1,0 +1,81 @@
+package dev.cairn.cluster.peer;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.Obstacle;
+import dev.cairn.member.repair.RepairFormat;
+import dev.cairn.member.repair.ReplaceRequest;
+import dev.cairn.member.repair.ReplaceResponse;
+import dev.cairn.member.repair.ReplaceResponse.Kind;
+import dev.cairn.peers.PeerClient;
+import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.Router;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.net.HttpListeners;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ForkJoinPool;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A member that joins meets a peer of an earlier build, which knows no challenge and wants root's password. */
+@Timeout(60)
+class PeerRepairsTest {
+    private static final MemberIdentity NOBODY = new MemberIdentity(0, 0);
+
+    private final EventLoops loops = EventLoops.open();
+    private final HttpListeners port = HttpListeners.on(loops, false);
+
+    @AfterEach
+    void stop() {
+        port.stop(Duration.ZERO);
+        loops.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"WAIT, NOT_ENTITLED, UNKNOWN", "WAIT, FORBIDDEN, WAIT", "READY, NO_PEER, READY"})
+    void shouldSendNoPassword(Kind answered, Obstacle obstacle, Kind heard, @TempDir Path directory) throws Exception {
+        Set<String> headers = ConcurrentHashMap.newKeySet();
+        Router earlier = Router.plain();
+        earlier.any("/cairn/check-replace", request -> {
+            headers.addAll(request.headers().keySet());
+            var response = new ReplaceResponse(answered, obstacle.with(), NOBODY, List.of(), "", false);
+            return completedFuture(HttpResponse.of(200, "application/json", RepairFormat.encode(response)));
+        });
+        var address = (InetSocketAddress) port.bind(EtcdUrl.parse("http://127.0.0.1:0"), earlier, 1 << 20);
+        port.serve();
+        var network = new PeerNetwork(
+                loops.group(),
+                loops.tcpClient(),
+                loops.unixClient(),
+                ForkJoinPool.commonPool(),
+                null,
+                PeerRoutes.DIRECT,
+                loops.names(),
+                loops.dials());
+        var request = new ReplaceRequest(
+                NOBODY, "m", List.of("http://127.0.0.1:1"), false, true, ReplaceRequest.Mode.CHECK, "");
+        CompletableFuture<ReplaceResponse> response = new CompletableFuture<>();
+
+        try (PeerClient client = new PeerClient(network)) {
+            new PeerRepairs(client, Files.writeString(directory.resolve("password"), "secret"), Runnable::run)
+                    .ask("http://127.0.0.1:" + address.getPort(), request, response::complete);
+            assertThat(response.get().kind()).isEqualTo(heard);
+        }
+        assertThat(headers).contains("host").noneMatch(name -> name.contains("root"));
+    }
+}
