@@ -11,7 +11,10 @@ import dev.cairn.proto.etcdserverpb.AuthRoleGetRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGetRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpResponse;
@@ -140,12 +143,9 @@ class V2ApiTest {
     void shouldCheckThePermissionsOfRoles() throws IOException, InterruptedException {
         assertThat(permits("PUT", "/anything", "", true)).isTrue();
         enable();
-        assertThat(permits("PUT", "/anything", "", false)).as("a guest").isTrue();
-        put(
-                200,
-                "/v2/auth/roles/guest",
-                ROOT,
-                "{\"role\":\"guest\",\"grant\":{\"kv\":{\"read\":[\"/open\"]}},\"revoke\":{\"kv\":{\"read\":[\"/*\"],\"write\":[\"/*\"]}}}");
+        assertThat(permits("PUT", "/anything", "", false)).as("a guest").isFalse();
+        assertThat(permits("GET", "/anything", "", false)).as("a guest").isFalse();
+        put(200, "/v2/auth/roles/guest", ROOT, "{\"role\":\"guest\",\"grant\":{\"kv\":{\"read\":[\"/open\"]}}}");
         assertThat(permits("GET", "/open", "", false)).isTrue();
         assertThat(permits("GET", "/open", "", true)).isFalse();
         assertThat(permits("PUT", "/open", "", false)).isFalse();
@@ -161,6 +161,63 @@ class V2ApiTest {
         assertThat(send("DELETE", "/v2/auth/roles/guest", ROOT, "").statusCode())
                 .isEqualTo(200);
         assertThat(permits("GET", "/open", "", false)).isFalse();
+    }
+
+    @Test
+    void shouldShowMembersAndStatisticsOnlyToUsers() throws IOException, InterruptedException {
+        List<String> pages =
+                List.of("members", "members/leader", "machines", "stats/self", "stats/leader", "stats/store");
+        for (String page : pages) {
+            assertThat(send("GET", "/v2/" + page, "", "").statusCode()).as(page).isEqualTo(200);
+        }
+        enable();
+        for (String page : pages) {
+            assertThat(send("GET", "/v2/" + page, "", "").statusCode()).as(page).isEqualTo(401);
+            assertThat(send("GET", "/v2/" + page, "bob:wrong", "").statusCode())
+                    .as(page)
+                    .isEqualTo(401);
+            assertThat(send("GET", "/v2/" + page, "bob:bp", "").statusCode())
+                    .as(page)
+                    .isEqualTo(200);
+        }
+        assertThat(send("GET", "/v2/auth/enable", "", "").body()).contains("true");
+    }
+
+    /** Returns once the member has begun to wait for changes of /dev/a. */
+    private BufferedReader await(String user, boolean stream) throws IOException, InterruptedException {
+        java.net.http.HttpRequest.Builder request = java.net.http.HttpRequest.newBuilder(
+                URI.create("http://127.0.0.1:" + member.clientPort() + "/v2/keys/dev/a?wait=true&stream=" + stream));
+        if (!user.isEmpty()) {
+            request.header("Authorization", basic(user));
+        }
+        InputStream body = http.send(request.build(), HttpResponse.BodyHandlers.ofInputStream())
+                .body();
+        return new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8));
+    }
+
+    @Test
+    void shouldEndAWaitThatIsNoLongerPermitted() throws IOException, InterruptedException {
+        try (BufferedReader anonymous = await("", true);
+                BufferedReader once = await("", false)) {
+            enable();
+            put(201, "/v2/keys/dev/a?value=first", ROOT, "");
+            assertThat(anonymous.readLine()).isNull();
+            assertThat(once.readLine()).isNull();
+        }
+        try (BufferedReader root = await(ROOT, true)) {
+            try (BufferedReader bob = await("bob:bp", true)) {
+                put(200, "/v2/auth/users/bob", ROOT, "{\"user\":\"bob\",\"password\":\"new\"}");
+                put(200, "/v2/keys/dev/a?value=second", ROOT, "");
+                assertThat(bob.readLine()).isNull();
+            }
+            try (BufferedReader bob = await("bob:new", true)) {
+                put(200, "/v2/auth/users/bob", ROOT, "{\"user\":\"bob\",\"revoke\":[\"dev\"]}");
+                put(200, "/v2/keys/dev/a?value=third", ROOT, "");
+                assertThat(bob.readLine()).isNull();
+            }
+            assertThat(root.readLine()).contains("second");
+            assertThat(root.readLine()).contains("third");
+        }
     }
 
     @Test

@@ -239,6 +239,9 @@ class AdminDifferentialTest {
                 get("users/root"),
                 user("root", "{\"user\":\"root\",\"grant\":[\"root\"]}"),
                 user("root", "{\"user\":\"root\"}"),
+                // Unless this role exists, etcd creates it with these permissions, and Cairn with none.
+                role("guest", "{\"role\":\"guest\"}"),
+                role("guest", grant("guest", "[\"/*\"]", "[\"/*\"]")),
                 Exchange.of("PUT", "/v2/auth/enable"),
                 // From here on, root has to authenticate.
                 Exchange.of("PUT", "/v2/auth/enable"),
@@ -252,8 +255,8 @@ class AdminDifferentialTest {
                 get("roles").as(ROOT),
                 Exchange.of("POST", "/v2/members").withJson("{}"),
                 Exchange.of("POST", "/v2/members").withJson("{}").as(ROOT),
-                Exchange.of("GET", "/v2/members"),
-                Exchange.of("GET", "/v2/machines"),
+                Exchange.of("GET", "/v2/members").as("b:p"),
+                Exchange.of("GET", "/v2/machines").as("b:p"),
                 Exchange.of("DELETE", "/v2/members/1234"),
                 Exchange.of("DELETE", "/v2/auth/users/root").as(ROOT),
                 user("root", "{\"user\":\"root\",\"revoke\":[\"root\"]}").as(ROOT),
@@ -267,6 +270,7 @@ class AdminDifferentialTest {
                 Exchange.of("DELETE", "/v2/auth/enable"),
                 Exchange.of("DELETE", "/v2/auth/roles/r2"),
                 get("users"),
+                role("guest", "{\"role\":\"guest\"}"),
                 Exchange.of("PUT", "/v2/auth/enable"),
                 get("roles").as(ROOT),
                 Exchange.of("DELETE", "/v2/auth/enable").as(ROOT)));

@@ -150,6 +150,9 @@ class EtcdctlKeysTest {
                 "role grant dev --path /dev/* --readwrite",
                 "role grant dev --path /ops/a --read",
                 "user grant bob --roles dev",
+                // Unless this role exists, etcd creates it with these permissions, and Cairn with none.
+                "role add guest",
+                "role grant guest --path /* --readwrite",
                 "auth enable",
                 "get /dev/a",
                 "--username root:rp role revoke guest --path /* --readwrite",

@@ -1,6 +1,7 @@
 package dev.cairn.it.v2.admin;
 
 import com.google.gson.JsonParser;
+import dev.cairn.it.process.Http;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -75,15 +76,16 @@ record Exchange(String method, String path, String body, String contentType, Str
                 .replace(server.clientUrl(), "CLIENT-URL");
     }
 
-    /** The ID of the only member. */
+    /** The ID of the only member. The peer port tells it without a user. */
     static String memberId(ServerProcess server) {
-        return JsonParser.parseString(of("GET", "/v2/members").send(server).body())
-                .getAsJsonObject()
-                .getAsJsonArray("members")
+        String members = Http.request(server, "GET", server.peerUrl() + "/members", "");
+        return JsonParser.parseString(members.substring(members.indexOf('[')))
+                .getAsJsonArray()
                 .get(0)
                 .getAsJsonObject()
                 .get("id")
-                .getAsString();
+                .getAsBigInteger()
+                .toString(16);
     }
 
     HttpResponse<String> send(ServerProcess server) {

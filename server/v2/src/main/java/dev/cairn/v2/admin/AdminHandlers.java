@@ -48,7 +48,14 @@ public final class AdminHandlers {
         PathPermissions permissions = new PathPermissions(KEY_PREFIX);
         store = statistics.store();
         members = new MemberHandlers(cluster, status::leader, reconfiguration, users.requesters());
-        stats = new StatsHandlers(statistics.name(), cluster, status, statistics.traffic(), statistics.store(), clock);
+        stats = new StatsHandlers(
+                statistics.name(),
+                cluster,
+                status,
+                statistics.traffic(),
+                statistics.store(),
+                users.requesters(),
+                clock);
         auth = new AuthHandlers(
                 cluster.identity().clusterId(),
                 users.requesters(),

@@ -52,10 +52,14 @@ final class MemberHandlers {
 
     private CompletionStage<HttpResponse> machines(HttpRequest request) {
         HttpResponse refused = Replies.refuseMethod(request, "GET", "HEAD");
-        List<String> urls = new ArrayList<>(cluster.view().clientUrls());
-        Collections.sort(urls);
-        return CompletableFuture.completedFuture(
-                refused == null ? HttpResponse.text(200, String.join(", ", urls)) : refused);
+        if (refused != null) {
+            return CompletableFuture.completedFuture(refused);
+        }
+        return requesters.ifUser(request, () -> {
+            List<String> urls = new ArrayList<>(cluster.view().clientUrls());
+            Collections.sort(urls);
+            return HttpResponse.text(200, String.join(", ", urls));
+        });
     }
 
     private CompletionStage<HttpResponse> members(HttpRequest request) {
@@ -64,7 +68,7 @@ final class MemberHandlers {
             return CompletableFuture.completedFuture(refused);
         }
         if (request.method().equals("GET")) {
-            return CompletableFuture.completedFuture(withCluster(read(request)));
+            return requesters.ifUser(request, () -> withCluster(read(request)));
         }
         return requesters.ifRoot(request, who -> change(request).thenApply(this::withCluster));
     }

@@ -18,11 +18,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -140,9 +143,25 @@ public final class Requesters {
      * credentials are missing.
      */
     CompletionStage<HttpResponse> ifRoot(HttpRequest request, Function<Requester, CompletionStage<HttpResponse>> work) {
+        return onlyIf(this::isRoot, request, work);
+    }
+
+    /** Like {@link #ifRoot}, for any user. That is what v3 requires for the members and the status. */
+    CompletionStage<HttpResponse> ifUser(HttpRequest request, Supplier<HttpResponse> page) {
+        return onlyIf(
+                who -> who.kind() == Requester.Kind.USER || who.kind() == Requester.Kind.AUTH_DISABLED,
+                request,
+                who -> CompletableFuture.completedFuture(page.get()));
+    }
+
+    private CompletionStage<HttpResponse> onlyIf(
+            Predicate<Requester> permitted,
+            HttpRequest request,
+            Function<Requester, CompletionStage<HttpResponse>> work) {
         return identify(request)
-                .thenCompose(who ->
-                        isRoot(who) ? work.apply(who) : CompletableFuture.completedFuture(Replies.noCredentials()))
+                .thenCompose(who -> permitted.test(who)
+                        ? work.apply(who)
+                        : CompletableFuture.completedFuture(Replies.noCredentials()))
                 .exceptionally(failure -> {
                     LOG.atWarn()
                             .setMessage("v2 request failed")

@@ -124,7 +124,8 @@ final class RolePlans {
         }
         List<InternalRaftRequest.Builder> changes = new ArrayList<>();
         if (now.accessOf(AuthView.GUEST) == null) {
-            changes.addAll(creation(AuthView.GUEST, PathAccess.EVERYTHING));
+            // etcd lets this role read and write all keys, which leaves them open to everybody.
+            changes.addAll(creation(AuthView.GUEST, PathAccess.NONE));
         }
         if (!now.isGranted(AuthView.ROOT, AuthView.ROOT)) {
             changes.add(UserPlans.grant(AuthView.ROOT, AuthView.ROOT));

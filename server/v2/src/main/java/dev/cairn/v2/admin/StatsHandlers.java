@@ -30,18 +30,26 @@ final class StatsHandlers {
     private final StatusBoard status;
     private final AppendTraffic traffic;
     private final StoreCounters store;
+    private final Requesters requesters;
     private final Clock clock;
     private final Instant started;
     private final long startedNanos = System.nanoTime();
 
     /** @param clock for the times in responses */
     StatsHandlers(
-            String name, Cluster cluster, StatusBoard status, AppendTraffic traffic, StoreCounters store, Clock clock) {
+            String name,
+            Cluster cluster,
+            StatusBoard status,
+            AppendTraffic traffic,
+            StoreCounters store,
+            Requesters requesters,
+            Clock clock) {
         this.name = name;
         this.cluster = cluster;
         this.status = status;
         this.traffic = traffic;
         this.store = store;
+        this.requesters = requesters;
         this.clock = clock;
         this.started = clock.instant();
     }
@@ -57,10 +65,10 @@ final class StatsHandlers {
                         : Replies.refusal(403, "not current leader"));
     }
 
-    private static void add(Router router, String page, Supplier<HttpResponse> response) {
+    private void add(Router router, String page, Supplier<HttpResponse> response) {
         router.any("/v2/stats/" + page, (HttpRequest request) -> {
             HttpResponse refused = Replies.refuseMethod(request, "GET");
-            return CompletableFuture.completedFuture(refused == null ? response.get() : refused);
+            return refused == null ? requesters.ifUser(request, response) : CompletableFuture.completedFuture(refused);
         });
     }
 
