@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** A headless Chromium, driven through WebDriver. It resolves no names, so it reaches only the test's servers. */
+/** A headless Chromium, driven through WebDriver. It resolves only the names below {@code .test}, to 127.0.0.1, so it reaches only the test's servers. */
 public final class Browser implements AutoCloseable {
     static final String ENTER = "\uE007";
     static final String TAB = "\uE004";
@@ -59,7 +59,7 @@ public final class Browser implements AutoCloseable {
                 "--disable-background-networking",
                 // A new certificate component aborts the TLS connections of a page that loads.
                 "--disable-component-update",
-                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
+                "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1");
         Map<String, Object> preferences = Map.of(
                 "download.default_directory",
                 downloads.toString(),
@@ -212,6 +212,12 @@ public final class Browser implements AutoCloseable {
     Browser block(String... patterns) {
         devTools("Network.enable", Map.of());
         devTools("Network.setBlockedURLs", Map.of("urls", List.of(patterns)));
+        return this;
+    }
+
+    /** The empty text restores the browser's own name. */
+    Browser withUserAgent(String name) {
+        devTools("Emulation.setUserAgentOverride", Map.of("userAgent", name));
         return this;
     }
 

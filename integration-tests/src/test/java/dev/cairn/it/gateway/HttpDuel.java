@@ -32,6 +32,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 
 /**
  * Sends the same requests to our server and a real etcd, and compares the responses. Values that each server chooses
@@ -83,7 +84,9 @@ final class HttpDuel implements AutoCloseable {
     record Response(int status, Map<String, String> headers, String body) {}
 
     HttpDuel(Path directory, String... flags) {
-        ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"), flags);
+        // This is etcd's default. A later flag replaces it.
+        String[] open = Stream.concat(Stream.of("--cors=*"), Stream.of(flags)).toArray(String[]::new);
+        ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"), open);
         real = ServerProcess.start(Programs.real("etcd"), directory.resolve("real"), flags);
         for (ServerProcess server : List.of(ours, real)) {
             server.awaitStorageVersion();

@@ -46,7 +46,7 @@ class KeysDuelTest {
     void start() {
         Path etcd = Etcd34.binary("etcd");
         theirProcess = ServerProcess.start(etcd, directory.resolve("theirs"), "--enable-v2");
-        ourProcess = ServerProcess.start(Programs.ours(), directory.resolve("ours"));
+        ourProcess = ServerProcess.start(Programs.ours(), directory.resolve("ours"), "--cors=*");
         theirs = new V2Client(theirProcess.clientUrl());
         ours = new V2Client(ourProcess.clientUrl());
     }

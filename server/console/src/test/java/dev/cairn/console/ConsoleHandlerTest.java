@@ -44,9 +44,6 @@ class ConsoleHandlerTest {
         "'', 192.0.2.1, POST, api/kv/range, '', 404",
         "'', 127.0.0.1, GET, '', x-forwarded-for=192.0.2.1, 404",
         "read, 192.0.2.1, GET, app.js, '', 200",
-        "read, 127.0.0.1, GET, '', host=rebound.invalid:2379, 421",
-        "read, 127.0.0.1, GET, '', host=Listed.invalid, 200",
-        "read, 127.0.0.1, GET, '', host=[::1]:2379, 200",
         "read, 127.0.0.1, GET, ConsoleHandler.class, '', 404",
         "read, 127.0.0.1, GET, ../console/app.js, '', 404",
         "'', 127.0.0.1, POST, api/kv/range, '', 204",
@@ -62,9 +59,8 @@ class ConsoleHandlerTest {
         "write, 127.0.0.1, POST, api/kv/range, sec-fetch-site=cross-site, 403"
     })
     void shouldServeOnlyItsOwnPage(String mode, String address, String method, String path, String header, int status) {
-        ServerConfig config = ((Outcome.Start)
-                        CommandLine.read(List.of("--console=" + mode, "--host-whitelist=*,listed.invalid"), Map.of()))
-                .config();
+        ServerConfig config =
+                ((Outcome.Start) CommandLine.read(List.of("--console=" + mode, "--cors=*"), Map.of())).config();
         ConsoleHandler pages =
                 new ConsoleHandler(config, call -> CompletableFuture.completedFuture(HttpResponse.empty(204)));
         Map<String, List<String>> headers =

@@ -36,7 +36,7 @@ record ClientPortHandlers(ServerResources resources, MemberCore core, MemberHeal
         services.add(ProtoReflectionServiceV1.newInstance().bindService());
         services.replaceAll(resources.tracing::traced);
         GrpcMetrics calls = resources.metrics.grpc(services, config.extensiveMetrics());
-        Router pages = pages(Router.guarded(config.corsOrigins(), config.hostWhitelist()));
+        Router pages = pages(Router.withCors(config.corsOrigins()));
         StatusHandlers.addVersion(pages, () -> PeerPortHandlers.versions(replication.cluster()));
         StatusHandlers.addVariables(pages, new DebugVariables(replication.control())::read);
         if (config.servesProfiles()) {

@@ -57,6 +57,11 @@ record PortSettings(FlagValues values, Names names) {
                 "--grpc-keepalive-min-time=" + GoDuration.format(values.duration("grpc-keepalive-min-time")),
                 "--grpc-keepalive-interval=" + GoDuration.format(values.duration("grpc-keepalive-interval")),
                 "--grpc-keepalive-timeout=" + GoDuration.format(values.duration("grpc-keepalive-timeout"))));
+        HostPort advertised = HostPort.parse(values.text("advertise-client-url").replaceFirst("^\\w+://", ""));
+        if (advertised != null) {
+            // Browsers may use this name, like the advertised names of a member.
+            flags.add("--host-whitelist=*," + advertised.host());
+        }
         if (!values.text("metrics-addr").isEmpty()) {
             flags.add("--listen-metrics-urls=" + metricsUrl());
         }

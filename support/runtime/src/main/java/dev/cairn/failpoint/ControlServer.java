@@ -119,6 +119,10 @@ final class ControlServer {
     }
 
     private static Reply reply(HttpExchange exchange, byte @Nullable [] body) {
+        // Browsers send an origin with every request that could change a fail point.
+        if (exchange.getRequestHeaders().containsKey("Origin")) {
+            return Reply.error(403, "web pages may not control fail points");
+        }
         String path = exchange.getRequestURI().toString();
         if (!path.startsWith("/")) {
             return Reply.error(400, "malformed request URI");

@@ -157,6 +157,18 @@ class ControlServerTest {
     }
 
     @Test
+    void shouldRefuseWebPages() throws Exception {
+        try (Socket page = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+            page.getOutputStream()
+                    .write("PUT /beforeCommit HTTP/1.0\r\nOrigin: http://a.test\r\nContent-Length: 5\r\n\r\nprint"
+                            .getBytes(StandardCharsets.US_ASCII));
+            assertThat(page.getInputStream())
+                    .asString(StandardCharsets.US_ASCII)
+                    .startsWith("HTTP/1.1 403");
+        }
+    }
+
+    @Test
     void shouldServeOthersDuringAnIncompleteRequest() throws Exception {
         try (Socket slow = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
             slow.getOutputStream()

@@ -32,7 +32,7 @@ class AdminDifferentialTest {
     @BeforeEach
     void startBoth() {
         servers.add(Etcd34Programs.start(directory.resolve("real")));
-        servers.add(ServerProcess.start(Programs.ours(), directory.resolve("ours")));
+        servers.add(ServerProcess.start(Programs.ours(), directory.resolve("ours"), "--cors=*"));
     }
 
     @AfterEach

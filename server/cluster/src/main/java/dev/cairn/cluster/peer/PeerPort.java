@@ -3,6 +3,7 @@ package dev.cairn.cluster.peer;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.SiteGuard;
 import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.net.HttpListeners;
 import dev.cairn.transport.tls.CertificateAddress;
@@ -63,16 +64,12 @@ public final class PeerPort {
         boolean founding = config.foundsCluster() && !Files.isDirectory(config.memberDir());
         CertificateAddress addresses =
                 tls == null || config.peerSkipClientSanVerification() ? null : new CertificateAddress(loops.names());
+        HttpHandler pages =
+                SiteGuard.forOperation(config, request -> content.get().handle(request));
         try {
             for (EtcdUrl url : config.listenPeerUrls()) {
-                port.addresses.add(port.listeners.bindForPeers(
-                        url,
-                        request -> content.get().handle(request),
-                        BODY_BYTES_MAX,
-                        tls,
-                        addresses,
-                        raft::get,
-                        founding));
+                port.addresses.add(
+                        port.listeners.bindForPeers(url, pages, BODY_BYTES_MAX, tls, addresses, raft::get, founding));
             }
             return port;
         } catch (IOException e) {

@@ -3,9 +3,7 @@ package dev.cairn.transport.http;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the page for a path. Configured by one thread, then thread-safe.
  *
  * <p>A path matches exactly; {@link #under} adds a handler for all paths below a prefix, and the longest prefix wins.
- * For every request, the router first checks the Host header, then applies {@link #refuse}, adds the CORS headers and
+ * For every request, the router applies {@link #refuse}, adds the CORS headers and
  * answers OPTIONS. A {@link #plain} router does none of this, as on the metrics URLs.
  */
 public final class Router implements HttpHandler {
@@ -27,44 +25,31 @@ public final class Router implements HttpHandler {
     private static final int TEMPORARILY = 307;
     private static final String METHODS = "POST, GET, OPTIONS, PUT, DELETE";
     private static final String HEADERS = "accept, content-type, authorization";
-    private static final String HOST_REFUSED = """
-
-            etcd received your request, but the Host header was unrecognized.
-
-            To fix this, choose one of the following options:
-            - Enable TLS, then any HTTPS request will be allowed.
-            - Add the hostname you want to use to the whitelist in settings.
-              - e.g. etcd --host-whitelist "%s"
-
-            This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-2018-5702).
-            """;
 
     private final Map<String, HttpHandler> exact = new HashMap<>();
     private final Map<String, HttpHandler> prefixes = new TreeMap<>();
     private final Map<String, String> oldPrefixes = new TreeMap<>();
     private Function<HttpRequest, @Nullable HttpResponse> refusal = request -> null;
-    private final boolean guarded;
-    private final Set<String> origins;
-    private final Set<String> hosts;
 
-    private Router(boolean guarded, List<String> origins, List<String> hosts) {
-        this.guarded = guarded;
-        this.origins = Set.copyOf(origins);
-        this.hosts = Set.copyOf(hosts);
+    /** Null for a plain router. */
+    private final @Nullable AllowedOrigins origins;
+
+    private Router(@Nullable AllowedOrigins origins) {
+        this.origins = origins;
     }
 
     /**
-     * Returns a router with the host check and CORS.
+     * Returns a router that tells browsers which pages may read its responses. It is the {@link SiteGuard} that refuses
+     * the requests of other pages.
      *
-     * @param origins the origins that CORS allows; empty or a star for all
-     * @param hosts accepted Host names; empty or a star for all
+     * @param origins a star stands for all
      */
-    public static Router guarded(List<String> origins, List<String> hosts) {
-        return new Router(true, origins, hosts);
+    public static Router withCors(List<String> origins) {
+        return new Router(new AllowedOrigins(origins));
     }
 
     public static Router plain() {
-        return new Router(false, List.of(), List.of());
+        return new Router(null);
     }
 
     /** Adds a page that only allows GET and HEAD. The connection omits the body for HEAD. */
@@ -96,7 +81,7 @@ public final class Router implements HttpHandler {
     }
 
     /**
-     * Sets a function that is called for every request after the host check. If it returns a response, that is sent
+     * Sets a function that is called for every request. If it returns a response, that is sent
      * unchanged; null accepts the request.
      */
     public void refuse(Function<HttpRequest, @Nullable HttpResponse> reason) {
@@ -106,29 +91,18 @@ public final class Router implements HttpHandler {
     @Override
     public CompletionStage<HttpResponse> handle(HttpRequest received) {
         HttpRequest request = resolveAlias(received);
-        if (!guarded) {
+        if (origins == null) {
             return find(request).handle(request);
-        }
-        String host = host(request);
-        // The check is not needed with TLS: another site cannot make a browser connect under a name that is not in the
-        // certificate.
-        if (!request.secure() && !isAll(hosts) && !hosts.contains(host)) {
-            return CompletableFuture.completedFuture(HttpResponse.plain(
-                    421,
-                    String.format(
-                                    Locale.ROOT,
-                                    HOST_REFUSED,
-                                    host.replace("\\", "\\\\").replace("\"", "\\\"")) + "\n"));
         }
         HttpResponse refused = refusal.apply(request);
         if (refused != null) {
             return CompletableFuture.completedFuture(refused);
         }
-        String origin = allowedOrigin(request);
+        String origin = origins.grantFor(request);
         CompletionStage<HttpResponse> response = request.method().equals("OPTIONS")
                 ? CompletableFuture.completedFuture(HttpResponse.empty(200))
                 : find(request).handle(request);
-        return origin == null ? response : response.thenApply(a -> a.isWebSocket() ? a : withCors(a, origin));
+        return origin == null ? response : response.thenApply(a -> a.isWebSocket() ? a : granted(a, origin));
     }
 
     @Override
@@ -212,32 +186,7 @@ public final class Router implements HttpHandler {
         };
     }
 
-    private static boolean isAll(Set<String> names) {
-        return names.isEmpty() || names.contains("*");
-    }
-
-    /** The name in the Host header without its port. */
-    private static String host(HttpRequest request) {
-        String header = request.header("host");
-        String host = header == null ? "" : header;
-        int colon = host.lastIndexOf(':');
-        if (colon < 0 || host.indexOf(']') > colon) {
-            return host;
-        }
-        return host.startsWith("[")
-                ? host.substring(1, host.length() - 1 - (host.length() - colon))
-                : host.substring(0, colon);
-    }
-
-    private @Nullable String allowedOrigin(HttpRequest request) {
-        if (isAll(origins)) {
-            return "*";
-        }
-        String origin = request.header("origin");
-        return origin != null && origins.contains(origin) ? origin : null;
-    }
-
-    private static HttpResponse withCors(HttpResponse response, String origin) {
+    private static HttpResponse granted(HttpResponse response, String origin) {
         return response.with("Access-Control-Allow-Methods", METHODS)
                 .with("Access-Control-Allow-Origin", origin)
                 .with("Access-Control-Allow-Headers", HEADERS);

@@ -1,7 +1,8 @@
 /**
  * The HTTP pages of the client port: version, health, liveness and readiness, metrics, variables.
  *
- * <p>Read first: {@link dev.cairn.transport.http.Router} (paths, CORS, host check),
+ * <p>Read first: {@link dev.cairn.transport.http.Router} (paths, CORS headers),
+ * {@link dev.cairn.transport.http.SiteGuard} (origins and host names),
  * {@link dev.cairn.transport.http.HealthHandlers} (the checks and their texts),
  * {@link dev.cairn.transport.http.HealthSource} (the server state that they need),
  * {@link dev.cairn.transport.http.HttpStream} (streamed responses and web sockets).

@@ -10,6 +10,7 @@ import dev.cairn.transport.calls.OverloadIncidents;
 import dev.cairn.transport.calls.RequestLimits;
 import dev.cairn.transport.http.EarlyDiagnosis;
 import dev.cairn.transport.http.HttpHandler;
+import dev.cairn.transport.http.SiteGuard;
 import dev.cairn.transport.tls.ClientTls;
 import dev.cairn.transport.tls.ServerTls;
 import io.grpc.Metadata;
@@ -151,20 +152,13 @@ public final class ClientPort {
         ClientPort port = new ClientPort(config, memory, loops, firstBytesLimit, ClientTls.of(config), methods);
         try {
             boolean httpApart = !config.listenClientHttpUrls().isEmpty();
+            HttpHandler pages = SiteGuard.forClients(
+                    config, new LazyHandler(() -> content.get().http()));
             for (List<EtcdUrl> urls : byAddress(config.listenClientUrls())) {
-                port.bindGrpc(
-                        urls,
-                        methods,
-                        content,
-                        httpApart ? null : new LazyHandler(() -> content.get().http()));
+                port.bindGrpc(urls, methods, content, httpApart ? null : pages);
             }
             for (EtcdUrl url : config.listenClientHttpUrls()) {
-                port.bindHttp(
-                        port.http,
-                        port.gate,
-                        url,
-                        ConnectionLimit.Use.CLIENTS,
-                        new LazyHandler(() -> content.get().http()));
+                port.bindHttp(port.http, port.gate, url, ConnectionLimit.Use.CLIENTS, pages);
             }
             port.bindMetrics(new LazyHandler(() -> content.get().metrics()));
             return port;
@@ -189,7 +183,7 @@ public final class ClientPort {
 
     private void bindMetrics(HttpHandler pages) throws IOException {
         for (EtcdUrl url : config.listenMetricsUrls()) {
-            bindHttp(metrics, metricsGate, url, ConnectionLimit.Use.OPERATION, pages);
+            bindHttp(metrics, metricsGate, url, ConnectionLimit.Use.OPERATION, SiteGuard.forOperation(config, pages));
         }
     }
 
@@ -310,7 +304,10 @@ public final class ClientPort {
                 firstBytesLimit,
                 null,
                 after -> Http1Handler.install(
-                        after, EarlyDiagnosis.only(content.get().http()), 0));
+                        after,
+                        EarlyDiagnosis.only(
+                                SiteGuard.forClients(config, content.get().http())),
+                        0));
         UnaryOperator<ChannelHandler> front = front(metricsGate, urls, List.of(HTTP1));
         return front == null ? first : front.apply(first);
     }

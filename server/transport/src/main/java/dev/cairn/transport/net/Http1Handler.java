@@ -11,6 +11,7 @@ import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.HttpStream;
+import dev.cairn.transport.http.SiteGuard;
 import dev.cairn.transport.http.StreamingBody;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
@@ -19,6 +20,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundBuffer;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
@@ -148,11 +150,27 @@ final class Http1Handler extends ChannelDuplexHandler {
                                         HttpRequest.of(head.method().name(), head.uri(), headers(head), new byte[0]))));
         if (inParts != null) {
             after.pipeline().addAfter(name, null, inParts);
+            after.pipeline().addAfter(name, null, new BrowserDetour());
             after.pipeline().addAfter(name, null, last.traffic);
         }
         after.pipeline().addAfter(name, null, new Http1Codec(intake.memory().arriving()));
         if (memory != null) {
             after.pipeline().addAfter(name, null, new FullSocket(intake.memory()));
+        }
+    }
+
+    /**
+     * Keeps browsers from the handler that takes requests in parts, which comes before the port's {@link SiteGuard}.
+     * Their requests get a path that this handler does not know, so it passes them on to the guard.
+     */
+    private static final class BrowserDetour extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            if (message instanceof io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest head
+                    && SiteGuard.isFromBrowser(HttpRequest.of(head.method().name(), "/", headers(head), new byte[0]))) {
+                head.setUri("/");
+            }
+            ctx.fireChannelRead(message);
         }
     }
 

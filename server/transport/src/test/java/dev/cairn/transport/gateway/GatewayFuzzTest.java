@@ -174,7 +174,7 @@ class GatewayFuzzTest {
                 1000,
                 new FairExecutor(task -> {}),
                 false);
-        Router router = Router.guarded(List.of("*"), List.of("*"));
+        Router router = Router.withCors(List.of("*"));
         router.under(Gateway.PREFIX, gateway);
         router.alias(Gateway.OLD_PREFIX, Gateway.PREFIX);
         fuzz(random -> {

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StatusHandlersTest {
     private final Server server = new Server();
     private final List<String> counted = new ArrayList<>();
-    private final Router router = Router.guarded(List.of("*"), List.of("*"));
+    private final Router router = Router.withCors(List.of("*"));
 
     StatusHandlersTest() {
         new HealthHandlers(
@@ -177,24 +177,12 @@ class StatusHandlersTest {
 
     @Test
     void shouldLeaveCorsOutForOriginsThatAreNotListed() {
-        Router strict = Router.guarded(List.of("http://a:1"), List.of());
+        Router strict = Router.withCors(List.of("http://a:1"));
         assertThat(ask(strict, "GET", "/", "origin", "http://a:1").headers())
                 .containsEntry("Access-Control-Allow-Origin", "http://a:1");
         assertThat(ask(strict, "GET", "/", "origin", "http://b:1").headers())
                 .doesNotContainKey("Access-Control-Allow-Origin");
         assertThat(ask(Router.plain(), "GET", "/").headers()).doesNotContainKey("Access-Control-Allow-Origin");
-    }
-
-    @Test
-    void shouldCheckTheHost() {
-        Router strict = Router.guarded(List.of(), List.of("etcd.test", "::1"));
-        for (String host : List.of("etcd.test", "etcd.test:2379", "[::1]:2379")) {
-            assertThat(ask(strict, "GET", "/", "host", host).status()).as(host).isEqualTo(404);
-        }
-        HttpResponse refused = ask(strict, "GET", "/version", "host", "evil:2379");
-        assertThat(refused.status()).isEqualTo(421);
-        assertThat(body(refused)).contains("Host header was unrecognized").contains("evil");
-        assertThat(refused.headers()).doesNotContainKey("Access-Control-Allow-Origin");
     }
 
     @Test

@@ -106,12 +106,13 @@ class ClientPortTlsTest {
                 "--advertise-client-urls=https://127.0.0.1:0",
                 "--cert-file=" + file("cert"),
                 "--key-file=" + file("key")));
+        // The host check is enabled, so a successful response shows that it does not apply to TLS.
+        arguments.add("--host-whitelist=only.example.com");
         arguments.addAll(List.of(more));
         Outcome outcome = CommandLine.read(arguments, Map.of());
         assertThat(outcome).as("%s", outcome).isInstanceOf(Outcome.Start.class);
         ServerConfig config = ((Outcome.Start) outcome).config();
-        // The host check is enabled, so a successful response shows that it does not apply to TLS.
-        Router router = Router.guarded(List.of("*"), List.of("only.example.com"));
+        Router router = Router.withCors(List.of("*"));
         router.get(EarlyDiagnosis.PATH, request -> CompletableFuture.completedFuture(HttpResponse.text(200, "found")));
         router.get("/hello", request -> CompletableFuture.completedFuture(HttpResponse.text(200, "hello")));
         ServerStreamTracer.Factory untraced = new ServerStreamTracer.Factory() {

@@ -80,7 +80,7 @@ class HandshakesTest {
             }
         }
         ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
-        Router router = Router.guarded(List.of("*"), List.of("*"));
+        Router router = Router.withCors(List.of("*"));
         router.get("/version", request -> {
             served.incrementAndGet();
             return CompletableFuture.completedFuture(HttpResponse.text(200, "1"));
