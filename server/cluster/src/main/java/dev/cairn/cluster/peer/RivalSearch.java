@@ -3,9 +3,9 @@ package dev.cairn.cluster.peer;
 import dev.cairn.member.identity.Succession;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.peers.PeerClient;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -20,13 +20,15 @@ final class RivalSearch {
     private static final long PAUSE_MILLIS = 200;
     private static final Duration LIMIT = Duration.ofSeconds(1);
 
-    private final MemberIdentity self;
+    private final long clusterId;
+    private final Cluster.View former;
     private final Succession succession;
     private final PeerClient client;
     private final ScheduledExecutorService timer;
 
-    private RivalSearch(MemberIdentity self, Succession succession, PeerClient client, ScheduledExecutorService timer) {
-        this.self = self;
+    private RivalSearch(Cluster cluster, Succession succession, PeerClient client, ScheduledExecutorService timer) {
+        clusterId = cluster.identity().clusterId();
+        former = cluster.view();
         this.succession = succession;
         this.client = client;
         this.timer = timer;
@@ -34,30 +36,33 @@ final class RivalSearch {
 
     /** Call this before the removal of the former peers is applied. No effect unless the cluster is pending. */
     static void start(Cluster cluster, Succession succession, PeerClient client, ScheduledExecutorService timer) {
-        RivalSearch search = new RivalSearch(cluster.identity(), succession, client, timer);
-        cluster.view().members().stream()
-                .filter(member -> member.id() != cluster.localId())
-                .flatMap(member -> member.peerUrls().stream())
-                .forEach(search::ask);
+        RivalSearch search = new RivalSearch(cluster, succession, client, timer);
+        for (Member peer : search.former.members()) {
+            if (peer.id() != cluster.localId()) {
+                peer.peerUrls().forEach(url -> search.ask(peer.id(), url));
+            }
+        }
     }
 
-    private void ask(String url) {
+    private void ask(long peer, String url) {
         if (!succession.isPending()) {
             return;
         }
         client.get(url, "/members", LIMIT).thenApply(PeerQueries::cluster).whenComplete((theirs, failure) -> {
-            if (theirs != null && isRival(theirs)) {
+            if (theirs != null && isRival(peer, theirs)) {
                 succession.hasRivalAt(url);
             } else {
-                timer.schedule(() -> ask(url), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+                timer.schedule(() -> ask(peer, url), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             }
         });
     }
 
-    /** A member that has not started yet has an incomplete list. */
-    private boolean isRival(PeerQueries.RemoteCluster theirs) {
-        return theirs.clusterId() == self.clusterId()
+    /** A forced peer has removed all former members but itself. One that only lags, or has not started, has not. */
+    private boolean isRival(long peer, PeerQueries.RemoteCluster theirs) {
+        List<Long> kept =
+                theirs.members().stream().map(Member::id).filter(former::knows).toList();
+        return theirs.clusterId() == clusterId
                 && theirs.members().stream().anyMatch(Member::published)
-                && theirs.members().stream().noneMatch(member -> member.id() == self.memberId());
+                && kept.equals(List.of(peer));
     }
 }
