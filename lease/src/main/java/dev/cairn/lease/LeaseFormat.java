@@ -49,8 +49,8 @@ public final class LeaseFormat {
     }
 
     /**
-     * Returns a row without a checkpoint that has a term, for a database that was restored, perhaps by etcd. The terms of
-     * a restored cluster begin again, so the checkpoint could otherwise pass for a recent one.
+     * Returns a row without a checkpoint that has a term, for a database that was restored, perhaps by etcd. The terms
+     * of a restored cluster begin again, so the checkpoint could otherwise pass for a recent one.
      */
     public static byte[] imported(byte[] value) {
         try {

@@ -8,8 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Goal: a member whose history differs stops within two seconds, and is replaced only if it cannot have the only copy of
- * a write. That sound members never stop is checked in all other simulations, by {@link SimReports}.
+ * Goal: a member whose history differs stops within two seconds, and is replaced only if it cannot have the only copy
+ * of a write. That sound members never stop is checked in all other simulations, by {@link SimReports}.
  *
  * <p>Method: {@link HistoryRun}.
  */

@@ -26,7 +26,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** A headless Chromium, driven through WebDriver. It resolves only the names below {@code .test}, to 127.0.0.1, so it reaches only the test's servers. */
+/**
+ * A headless Chromium, driven through WebDriver. It resolves only the names below {@code .test}, to 127.0.0.1, so it
+ * reaches only the test's servers.
+ */
 public final class Browser implements AutoCloseable {
     static final String ENTER = "\uE007";
     static final String TAB = "\uE004";

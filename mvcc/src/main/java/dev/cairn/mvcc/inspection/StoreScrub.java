@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * compaction and no reuse of pages, and continues in the new file after a defragmentation or a received snapshot. A
  * table is read up to the key that was its last one when the pass reached it, so that writes cannot prolong the pass.
  *
- * <p>Unlike a read, the pass does not make the store fail: nobody has asked for the damaged record yet. It begins and ends
- * with the checks of a {@link ContentScrub}, the first of which may.
+ * <p>Unlike a read, the pass does not make the store fail: nobody has asked for the damaged record yet. It begins and
+ * ends with the checks of a {@link ContentScrub}, the first of which may.
  */
 public final class StoreScrub {
     /** What a record counts in addition to its length, since searching it takes as long as reading that much. */

@@ -6,8 +6,8 @@ import java.util.Locale;
 
 /**
  * Refuses TLS options that would protect nothing, such as {@code --client-cert-auth} for a port without TLS. etcd
- * ignores them, and serves everybody. A URL without TLS beside one with TLS is a choice, and is allowed. Confined to one
- * call.
+ * ignores them, and serves everybody. A URL without TLS beside one with TLS is a choice, and is allowed. Confined to
+ * one call.
  */
 final class TlsProtections {
     /**

@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The variables under {@code /debug/vars}, with etcd's names: the names of the flags, the limit of open files, memory figures
- * as far as a Java process has equivalents, and the state of the Raft core. Thread-safe.
+ * The variables under {@code /debug/vars}, with etcd's names: the names of the flags, the limit of open files, memory
+ * figures as far as a Java process has equivalents, and the state of the Raft core. Thread-safe.
  */
 final class DebugVariables {
     private final RaftGroup raft;

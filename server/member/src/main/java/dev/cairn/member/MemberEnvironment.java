@@ -86,8 +86,8 @@ public interface MemberEnvironment extends Replacements.Host {
     Executor storeWork();
 
     /**
-     * Creates the connections to the other members. Called once. The guard must get a report of each Cairn member before
-     * any of its messages.
+     * Creates the connections to the other members. Called once. The guard must get a report of each Cairn member
+     * before any of its messages.
      */
     Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history);
 

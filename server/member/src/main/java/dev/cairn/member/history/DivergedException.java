@@ -64,8 +64,8 @@ public final class DivergedException extends Exception {
     }
 
     /**
-     * Whether each member of the majority has reached its state by itself, from a state that this member had too. If not,
-     * the majority may consist of copies of one wrong store, or this member may hold data from elsewhere.
+     * Whether each member of the majority has reached its state by itself, from a state that this member had too. If
+     * not, the majority may consist of copies of one wrong store, or this member may hold data from elsewhere.
      */
     public boolean isOutvoted() {
         return outvoted;

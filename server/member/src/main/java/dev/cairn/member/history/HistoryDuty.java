@@ -25,7 +25,9 @@ public final class HistoryDuty implements Duty {
     /** A voter that has reported may go down before it is compared, so a member waits no longer for that. */
     private static final long VERIFY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Members that are started together come up within about this time, and the absent one may have the newest data. */
+    /**
+     * Members that are started together come up within about this time, and the absent one may have the newest data.
+     */
     private static final int START_WAIT_ELECTION_TIMEOUTS = 3;
 
     /**

@@ -139,7 +139,10 @@ final class PeerHistory {
         return matchedIndex != 0 && !differs();
     }
 
-    /** Whether the peer once had this member's state, and has since applied each entry itself instead of copying a store. */
+    /**
+     * Whether the peer once had this member's state, and has since applied each entry itself instead of copying a
+     * store.
+     */
     boolean isIndependentWitness() {
         long matched = Math.max(matchedIndex, viewOf(localId).getMatchedIndex());
         return matched != 0 && position().getSince() <= matched;

@@ -102,8 +102,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * Rounds are a second apart. <em>Patience</em> is how long a member keeps asking before it tries its files again: 30 s
- * after a failed start or a divergence, 5 s after a read of damaged data, and otherwise zero. After a crash, the process begins in
- * Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in {@link SelfPromotion}.
+ * after a failed start or a divergence, 5 s after a read of damaged data, and otherwise zero. After a crash, the
+ * process begins in Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in
+ * {@link SelfPromotion}.
  *
  * <p>For example, the scrub finds a wrong checksum in a Serving member. The member becomes Damaged, and keeps serving
  * while it sends dry runs. When they pass, it stops and is Asking. A peer removes its ID and adds a learner, so the

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  * following  watches the leader's key              put: sends it;  deleted -> looking
  * </pre>
  *
- * <p>If compaction overtakes a new watch, the call starts again with looking. If the caller may not read the keys at the
- * start, the stream ends without an error, as in etcd. If it loses its access later, the stream ends with the reason.
- * For a slow client the events of one watch response are queued at most: the next response is requested after they have
- * been sent.
+ * <p>If compaction overtakes a new watch, the call starts again with looking. If the caller may not read the keys at
+ * the start, the stream ends without an error, as in etcd. If it loses its access later, the stream ends with the
+ * reason. For a slow client the events of one watch response are queued at most: the next response is requested after
+ * they have been sent.
  *
  * <p>Confined to the event loop of the call.
  */

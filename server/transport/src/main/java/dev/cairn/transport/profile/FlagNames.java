@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The command line of the process, for pages that need no user. It has only the program and the names of the long flags.
- * Any other part may be a password, also among the JVM's options or those of an embedding application. Stateless.
+ * The command line of the process, for pages that need no user. It has only the program and the names of the long
+ * flags. Any other part may be a password, also among the JVM's options or those of an embedding application.
+ * Stateless.
  */
 public final class FlagNames {
     private FlagNames() {}
