@@ -42,12 +42,13 @@ final class RevocationWatch {
     private final ReloadedFiles<Revocations> file;
     private final Map<ChannelHandlerContext, X509Certificate[]> connections = new ConcurrentHashMap<>();
     private final AtomicBoolean queued = new AtomicBoolean();
+    private final AtomicBoolean hasNewConnection = new AtomicBoolean();
     private final Object lock = new Object();
 
     @GuardedBy("lock")
     private @Nullable Future<?> timer;
 
-    /** The list with which all connections have been compared. */
+    /** The list with which the connections were last compared. */
     private volatile Revocations applied;
 
     RevocationWatch(ReloadedFiles<Revocations> file) {
@@ -102,8 +103,8 @@ final class RevocationWatch {
             }
         }
         channel.closeFuture().addListener(closed -> remove(tls));
-        // A new list may have been applied since the handshake, which has not found this connection yet.
-        closeIfRevoked(tls, chain, applied);
+        // The list may have changed since the handshake. Only the file can tell, so the next check does it.
+        hasNewConnection.set(true);
     }
 
     private void remove(ChannelHandlerContext tls) {
@@ -130,7 +131,7 @@ final class RevocationWatch {
     private void check() {
         try {
             Revocations current = file.current();
-            if (current != applied) {
+            if (hasNewConnection.getAndSet(false) || current != applied) {
                 applied = current;
                 connections.forEach((tls, chain) -> closeIfRevoked(tls, chain, current));
             }

@@ -407,6 +407,7 @@ class ClientPortTlsTest {
     void shouldApplyTheCommonNamesOfAConfigurationFile() throws IOException {
         Files.writeString(file("yaml"), """
                 listen-client-urls: https://127.0.0.1:0
+                host-whitelist: only.example.com
                 client-transport-security: {cert-file: %s, key-file: %s, trusted-ca-file: %s, allowed-cn: [alice]}
                 """.formatted(file("cert"), file("key"), file("ca")));
         int port = number(serve("--config-file=" + file("yaml")), 0);
