@@ -143,11 +143,12 @@ public final class AppliedHistory {
             if (lineage.contradicts(append.index(), append.logTerm())) {
                 return append.index();
             }
-            return append.entries().stream()
-                    .filter(lineage::contradicts)
-                    .mapToLong(Entry::index)
-                    .findFirst()
-                    .orElse(0);
+            for (Entry entry : append.entries()) {
+                if (lineage.contradicts(entry)) {
+                    return entry.index();
+                }
+            }
+            return 0;
         }
     }
 
