@@ -143,7 +143,7 @@ class RestoreCrashTest {
     @Test
     void shouldRefuseASecondRestoreOfTheSameDirectory() throws Exception {
         Path target = directory.resolve("data");
-        Command first = Command.start(restore(target));
+        Command first = Command.start(restore(target, "--bump-revision=0"));
         await().pollInterval(Duration.ofMillis(1))
                 .atMost(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .until(() -> length(target.resolve("member.restoring/snap/db")) > 0);

@@ -3,6 +3,7 @@ package dev.cairn.it.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.Gson;
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -122,6 +123,10 @@ class SettingsComparisonTest {
                 .limit(1)
                 .forEach(line -> {
                     JsonObject logged = JsonParser.parseString(line).getAsJsonObject();
+                    if (!setting.name().equals("cors") || setting.value().isEmpty()) {
+                        // etcd allows all origins by default, and Cairn none.
+                        logged.add("cors", new JsonArray());
+                    }
                     for (String field : ours.keySet()) {
                         if (logged.has(field)
                                 && !NOT_SETTINGS.contains(field)

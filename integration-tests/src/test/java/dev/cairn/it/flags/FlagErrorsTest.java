@@ -188,6 +188,9 @@ class FlagErrorsTest {
         Map<String, String> real = flagsIn(helpOf(Programs.real("etcd"), argument));
         Map<String, String> ours = flagsIn(helpOf(Programs.ours(), argument));
         assertThat(real).hasSizeGreaterThan(80);
+        // Unlike etcd, Cairn allows no origin by default.
+        assertThat(real.remove("cors")).isEqualTo("*");
+        assertThat(ours).containsEntry("cors", "");
         SoftAssertions all = new SoftAssertions();
         real.forEach((flag, value) -> {
             all.assertThat(ours.keySet().contains(flag))
