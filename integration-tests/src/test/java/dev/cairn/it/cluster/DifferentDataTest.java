@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.cairn.files.Directories;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.crash.DataFiles;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -36,6 +37,7 @@ class DifferentDataTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldStopAndKeepTheOnlyMemberWithTheWritesThatTwoOldVolumesLack() throws IOException {
         try (Group group = Group.found(directory, List.of("--auto-repair"), Group.ours(), Group.ours(), Group.ours())) {
             for (int member = 0; member < 2; member++) {
@@ -73,6 +75,7 @@ class DifferentDataTest {
 
     /** The stores have the same revision and number of keys, so only their hashes differ. */
     @Test
+    @MostlyWaits
     void shouldServeNothingAndSayWhyIfNoMajorityAgrees() throws IOException {
         try (Group group = Group.found(directory, Group.real(), Group.real())) {
             group.client(0).put("owner", "value-one", 0);
@@ -100,6 +103,7 @@ class DifferentDataTest {
     }
 
     @Test
+    @MostlyWaits
     void shouldFindTheSameDataInAStoreFromEtcdAndInOneThatHasAppliedTheLog() {
         List<String> flags = List.of("--snapshot-count=10", "--snapshot-catchup-entries=5");
         try (Group group = Group.found(directory, flags, Group.real(), Group.ours(), Group.ours())) {
