@@ -46,6 +46,9 @@ public final class ConnectionMemory {
     /** This much traffic between two checks is no trickle, however much a burst on a slow link has reserved. */
     static final int SUFFICIENT_BYTES = 32 << 10;
 
+    /** A client can send one window before it learns that it must wait, and a buffer takes up to twice its content. */
+    private static final int PROMISED_BYTES = 2 * ReceiveWindows.CONNECTION_BYTES;
+
     private final PortMemory port;
     private final @Nullable SocketAddress client;
     private final Executor eventLoop;
@@ -64,6 +67,9 @@ public final class ConnectionMemory {
 
     /** The holdings of what is still arriving. */
     private long arrivingBytes;
+
+    /** The holdings of what waits for the server. */
+    private long bufferedBytes;
 
     /** The part of the waiting responses that belongs to calls with one response. It does not count against streams. */
     private volatile long singleResponseBytes;
@@ -104,17 +110,17 @@ public final class ConnectionMemory {
 
     /** For something that may last as long as the client likes, such as a stream. */
     public Holding standing() {
-        return new Holding(this, streams, false);
+        return new Holding(this, streams, Holding.Kind.OTHER);
     }
 
     /** For a buffer of what is still arriving, which the client should complete soon. */
     public Holding arriving() {
-        return new Holding(this, requests, true);
+        return new Holding(this, requests, Holding.Kind.ARRIVING);
     }
 
     /** For bytes of a request that wait for the server. */
     public Holding buffered() {
-        return new Holding(this, requests, false);
+        return new Holding(this, requests, Holding.Kind.BUFFERED);
     }
 
     /** For a request that the client has announced. */
@@ -124,7 +130,7 @@ public final class ConnectionMemory {
 
     /** For what a received request grows by when it is decompressed and decoded. */
     public Reservation toDecode() {
-        return new Reservation(this, decoding, buffered());
+        return new Reservation(this, decoding, new Holding(this, requests, Holding.Kind.OTHER));
     }
 
     /** Whether a request of this size would fit if it were the only one. */
@@ -218,6 +224,18 @@ public final class ConnectionMemory {
         if (arrivingBytes > FairShares.LIGHT_BYTES) {
             scheduleCheck();
         }
+    }
+
+    void onBuffered(long moreBytes) {
+        bufferedBytes += moreBytes;
+    }
+
+    /**
+     * Counts buffered bytes that exceed the connection's fair share, if flow control has promised room for them. The
+     * share shrinks when other accounts borrow the pool, which the client cannot foresee.
+     */
+    boolean tryOverdraw(long bytes) {
+        return bufferedBytes + bytes <= PROMISED_BYTES && requests.tryOverdraw(bytes, PROMISED_BYTES);
     }
 
     /** The client has sent these bytes, or taken them. */

@@ -132,6 +132,19 @@ final class FairShares {
             return !retired;
         }
 
+        /**
+         * Counts the bytes if the whole account is then overdrawn by at most this much, and far enough below the levels
+         * at which connections are closed.
+         */
+        boolean tryOverdraw(long bytes, long overdraftMax) {
+            long overdraft = Math.min(overdraftMax, FillLevel.ORDINARY.of(account.reserve()));
+            if (retired || bytes > room() + overdraft || bytesAboveCeiling() + bytes > 0) {
+                return false;
+            }
+            add(bytes);
+            return true;
+        }
+
         /** Counts bytes that cannot be refused. If they do not fit, this connection or another one is closed. */
         void take(long bytes) {
             add(bytes);

@@ -2,15 +2,23 @@ package dev.cairn.http2;
 
 /** The memory of one buffer or object of a connection, which cannot wait. Confined to the connection's event loop. */
 public final class Holding {
+    enum Kind {
+        /** The client should complete it soon. */
+        ARRIVING,
+        /** The client has sent it before the server could tell it to wait. */
+        BUFFERED,
+        OTHER
+    }
+
     private final ConnectionMemory connection;
     private final FairShares.Share share;
-    private boolean arriving;
+    private Kind kind;
     private long bytes;
 
-    Holding(ConnectionMemory connection, FairShares.Share share, boolean arriving) {
+    Holding(ConnectionMemory connection, FairShares.Share share, Kind kind) {
         this.connection = connection;
         this.share = share;
-        this.arriving = arriving;
+        this.kind = kind;
     }
 
     public long bytes() {
@@ -21,7 +29,8 @@ public final class Holding {
     public boolean tryResize(long newBytes) {
         if (newBytes <= bytes) {
             resize(newBytes);
-        } else if (share.tryTake(newBytes - bytes, 0)) {
+        } else if (share.tryTake(newBytes - bytes, 0)
+                || (kind == Kind.BUFFERED && connection.tryOverdraw(newBytes - bytes))) {
             resized(newBytes);
         } else {
             connection.report(OverloadListener.Loss.REQUEST);
@@ -45,20 +54,22 @@ public final class Holding {
     }
 
     boolean isArriving() {
-        return arriving;
+        return kind == Kind.ARRIVING;
     }
 
     /** The client owes nothing more. */
     void arrived() {
-        if (arriving) {
-            arriving = false;
+        if (isArriving()) {
+            kind = Kind.OTHER;
             connection.onArriving(-bytes);
         }
     }
 
     private void resized(long newBytes) {
-        if (arriving) {
+        if (isArriving()) {
             connection.onArriving(newBytes - bytes);
+        } else if (kind == Kind.BUFFERED) {
+            connection.onBuffered(newBytes - bytes);
         }
         bytes = newBytes;
     }

@@ -26,6 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BurstsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int REQUEST_BYTES = 4 << 20;
+    /** A request of this length fits into the initial window of its stream. */
+    private static final int MEDIUM_BYTES = 24_000;
 
     private final MemoryPlan plan = MemoryPlan.ofHeap(1 << 30).withLimit(MemoryUse.REQUESTS, REQUEST_BYTES);
     private final MemoryAccount requests = plan.account(MemoryUse.REQUESTS);
@@ -52,6 +54,39 @@ class BurstsTest {
             }
             await().atMost(LIMIT).until(() -> requests.used() == 0);
         }
+    }
+
+    /** A slow disk makes the log borrow the pool, after the first requests were admitted to it. */
+    @Test
+    void shouldRefuseNothingThatTheWindowAllowsWhileASmallHeapIsFull() throws IOException {
+        MemoryPlan small = MemoryPlan.ofHeap(36 << 20);
+        MemoryAccount log = small.account(MemoryUse.LOG);
+        try (EchoServer server = new EchoServer(small);
+                RawClient client = new RawClient(server.port()).greeted()) {
+            int next = sendUnanswered(client, 1, 55);
+            log.take(log.room());
+            sendUnanswered(client, next, ReceiveWindows.CONNECTION_BYTES / Frames.message(MEDIUM_BYTES).length);
+
+            assertThat(server.ended).noneMatch(call -> call.contains("Never"));
+        }
+    }
+
+    /** Returns the ID of the next stream, once the server has read all calls. */
+    private static int sendUnanswered(RawClient client, int firstStream, int count) throws IOException {
+        byte[] message = Frames.message(MEDIUM_BYTES);
+        int stream = firstStream;
+        for (int i = 0; i < count; i++, stream += 2) {
+            client.call(stream, "/test.Echo/Never", false)
+                    .frame(Http2.DATA, 0, stream, Arrays.copyOf(message, Http2.MIN_FRAME_BYTES_MAX))
+                    .frame(
+                            Http2.DATA,
+                            Http2.END_STREAM,
+                            stream,
+                            Arrays.copyOfRange(message, Http2.MIN_FRAME_BYTES_MAX, message.length));
+        }
+        client.call(stream, "/test.Echo/Echo", false).frame(Http2.DATA, Http2.END_STREAM, stream, Frames.message(3));
+        assertThat(client.await(Http2.DATA)).startsWith(stream + ":");
+        return stream + 2;
     }
 
     @Test

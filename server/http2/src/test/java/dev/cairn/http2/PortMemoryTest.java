@@ -71,6 +71,17 @@ class PortMemoryTest {
     }
 
     @Test
+    void shouldOverdrawTheAccountByOneWindowAtMostHoweverManyConnectionsBuffer() {
+        for (int i = 0; i < 5; i++) {
+            fill(open("greedy").buffered());
+        }
+        assertThat(plan.account(MemoryUse.REQUESTS).used())
+                .isLessThanOrEqualTo(LIMIT + 2L * ReceiveWindows.CONNECTION_BYTES + 5L * FairShares.LIGHT_BYTES);
+        assertThat(ask(open("polite"), LONG).isWaiting()).isFalse();
+        assertThat(closed).isEmpty();
+    }
+
+    @Test
     void shouldLeaveRoomBesideAConnectionThatTakesAllItCan() {
         assertThat(fill(open("greedy").arriving()).bytes()).isBetween(LIMIT * 3L / 4, LIMIT * 4L / 5);
         assertThat(ask(open("polite"), LONG).isWaiting()).isFalse();
