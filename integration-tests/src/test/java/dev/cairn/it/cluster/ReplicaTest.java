@@ -167,6 +167,9 @@ class ReplicaTest {
         ServerProcess learner = group.member(number);
         group.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + learner.peerUrl());
         learner.withFlags(group.flags(number, "existing")).start();
+        long revision = group.client(0).revision();
+        // etcd serves before it has caught up.
+        learner.await("the keys", Group.LIMIT, () -> group.client(number).revision() >= revision);
         learner.terminate(Group.LIMIT);
         Path database = learner.dataDirectory().resolve("member/snap/db");
         Command.run(List.of(Programs.real("bolt").toString(), "damage", database.toString()), Group.LIMIT)
