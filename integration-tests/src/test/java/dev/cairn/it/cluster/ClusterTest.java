@@ -246,11 +246,13 @@ class ClusterTest {
         try (Group group = three()) {
             group.ctlUntilDone(1, "put", "k", "v");
             assertThat(group.values(0, "k")).containsExactly("v");
-            for (int i = 0; i < 3; i++) {
-                group.member(i).kill();
-            }
+            group.member(0).kill();
+            long lost = group.client(1).put("k", "lost", 0);
+            group.member(1).kill();
+            group.member(2).kill();
             group.member(0).withFlags(group.flags(0, "new", "--force-new-cluster"));
             group.start(0);
+            assertThat(group.ctl(0, "watch", "k", "--rev=" + (lost + 1)).err()).contains("has been compacted");
             assertThat(group.values(0, "k")).containsExactly("v");
             group.ctlUntilDone(0, "put", "k", "alone");
             assertThat(group.ctlUntilDone(0, "member", "list").lines()).hasSize(1);
@@ -260,6 +262,16 @@ class ClusterTest {
             group.member(0).withFlags(group.flags(0, "new"));
             group.start(0);
             assertThat(group.values(0, "k")).containsExactly("alone");
+
+            // A new member must get the raised revision, which no entry of the log makes.
+            int number = group.prepare(Group.real());
+            ServerProcess etcd = group.member(number);
+            group.changeUntilDone(0, "member", "add", "m" + number, "--peer-urls=" + etcd.peerUrl());
+            String members = "--initial-cluster=m0=" + group.member(0).peerUrl() + ",m" + number + "=" + etcd.peerUrl();
+            etcd.withFlags(group.flags(number, "existing", members)).start();
+            assertThat(group.values(number, "k")).containsExactly("alone");
+            assertThat(group.client(number).revision())
+                    .isEqualTo(group.client(0).revision());
         }
     }
 

@@ -586,6 +586,11 @@ final class Options {
             "true",
             Section.OPERATIONS,
             "Replace or add other members that ask for it because of their --auto-repair or --auto-join.");
+    static final Option<Boolean> FORCE_NEW_CLUSTER_BUMP_REVISION = bool(
+            "force-new-cluster-bump-revision",
+            "true",
+            Section.OPERATIONS,
+            "With --force-new-cluster, raise the revision and drop the history, so that clients read again.");
     static final Option<String> CONSOLE = string(
             "console",
             "",

@@ -381,6 +381,11 @@ public final class ServerConfig {
         return values.get(Options.FORCE_NEW_CLUSTER);
     }
 
+    /** Whether a forced cluster begins at a higher revision, without its history. */
+    public boolean forceNewClusterBumpsRevision() {
+        return values.get(Options.FORCE_NEW_CLUSTER_BUMP_REVISION);
+    }
+
     /** The read timeout of connections between members. */
     public Duration raftReadTimeout() {
         return values.get(Options.RAFT_READ_TIMEOUT);

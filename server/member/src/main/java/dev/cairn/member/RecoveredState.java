@@ -30,7 +30,7 @@ public record RecoveredState(
         long snapshotIndex,
         boolean alone) {
     /** The committed entries that the store lacks. Only valid before the member runs. */
-    List<Entry> committedEntries() {
+    public List<Entry> committedEntries() {
         long applied = store.appliedState().index();
         try {
             return hardState.commit() > applied

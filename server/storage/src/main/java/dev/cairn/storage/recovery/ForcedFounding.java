@@ -5,6 +5,7 @@ import dev.cairn.member.identity.SupersededHistories;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.snapshot.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -24,6 +25,11 @@ final class ForcedFounding {
 
     ForcedFounding(Path log) {
         this.log = log;
+    }
+
+    /** The first revision of a cluster that is forced now, from a store with at most this one. */
+    static long revisionAbove(long revision) throws IOException {
+        return RevisionBump.ofUndated(revision, Instant.now());
     }
 
     /**

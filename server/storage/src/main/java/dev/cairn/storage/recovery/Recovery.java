@@ -76,6 +76,9 @@ public final class Recovery {
     private final Pairing pairing;
     private final ForceMarker force;
 
+    /** The revision at which a forced cluster must begin before it counts as forced; 0 if there is none to raise. */
+    private long raisedRevision;
+
     /** @param replacements returns the options of a store that is built in a directory to replace the member's */
     public Recovery(
             ServerConfig config,
@@ -127,7 +130,9 @@ public final class Recovery {
     /** The last step of a start, when the log is complete. Closes the log after a failure. */
     private void recordStart(WalWriter writer) throws IOException {
         try {
-            force.record();
+            if (raisedRevision == 0) {
+                force.record();
+            }
             pairing.establish();
         } catch (IOException e) {
             closeQuietly(writer);
@@ -161,6 +166,25 @@ public final class Recovery {
      */
     public RecoveredState restart() throws IOException, StartException {
         SupersededException.checkNotRecorded(wal);
+        boolean forces = force.isDue();
+        if (!forces && config.forceNewCluster()) {
+            LOG.atWarn()
+                    .setMessage(
+                            "ignoring --force-new-cluster, because the last start had it too; to force again, delete"
+                                    + " the marker, or start once without the flag")
+                    .addKeyValue("marker", force.file())
+                    .log();
+        }
+        RecoveredState state = open(forces);
+        if (raisedRevision == 0) {
+            return state;
+        }
+        ForcedRevision.raise(state, raisedRevision, paths.lmdb(), replacements);
+        raisedRevision = 0;
+        return open(false);
+    }
+
+    private RecoveredState open(boolean forces) throws IOException, StartException {
         // The newest snapshot record from which the log can be read; the start of the log if there is none.
         SnapshotMetadata start = WalReader.newestSnapshot(wal).orElse(SnapshotMetadata.EMPTY);
         StoreRecovery stores = new StoreRecovery(wal, paths.snap(), paths.lmdb(), replacements);
@@ -183,7 +207,7 @@ public final class Recovery {
             // The only member of a cluster needs no entries that are already applied.
             long retained = knownMembers(store) > 1 ? config.snapshotCatchupEntries() : 0;
             log = readRepairing(start, applied, retained);
-            return resume(store, start, log);
+            return resume(store, start, log, forces);
         } catch (IOException | StartException | RuntimeException e) {
             store.close();
             if (log != null) {
@@ -219,7 +243,7 @@ public final class Recovery {
         }
     }
 
-    private RecoveredState resume(MvccStore store, SnapshotMetadata start, ReadLog read)
+    private RecoveredState resume(MvccStore store, SnapshotMetadata start, ReadLog read, boolean forces)
             throws IOException, StartException {
         WalContents log = read.contents();
         LogTail tail = read.tail();
@@ -235,18 +259,16 @@ public final class Recovery {
         }
         HardState logged = log.hardState();
         List<Entry> forced = List.of();
-        if (force.isDue()) {
+        if (forces) {
             List<Entry> unapplied = tail.unappliedEntries();
             forced = ForceNewCluster.entries(members, unapplied, identity.memberId(), logged.term(), log.lastIndex());
+            long revision = store.currentRevision();
+            if (config.forceNewClusterBumpsRevision()) {
+                // No entry makes more than one revision.
+                raisedRevision = ForcedFounding.revisionAbove(revision + unapplied.size());
+            }
             new ForcedFounding(wal)
-                    .begin(identity, ForceNewCluster.members(members, unapplied), store.currentRevision());
-        } else if (config.forceNewCluster()) {
-            LOG.atWarn()
-                    .setMessage(
-                            "ignoring --force-new-cluster, because the last start had it too; to force again, delete"
-                                    + " the marker, or start once without the flag")
-                    .addKeyValue("marker", force.file())
-                    .log();
+                    .begin(identity, ForceNewCluster.members(members, unapplied), Math.max(revision, raisedRevision));
         }
         forced.forEach(tail::entry);
         logRestored(store, members, identity);
@@ -254,7 +276,7 @@ public final class Recovery {
         HardState hardState = new HardState(
                 logged.term(),
                 logged.vote(),
-                forced.isEmpty() ? Math.max(logged.commit(), applied) : log.lastIndex() + forced.size());
+                forces ? log.lastIndex() + forced.size() : Math.max(logged.commit(), applied));
         MemoryRaftStorage storage = tail.storage(ConfStateFormat.confState(members));
         storage.setHardState(hardState);
         LOG.atInfo()
@@ -266,7 +288,7 @@ public final class Recovery {
                 .addKeyValue("entries-to-apply", tail.unapplied())
                 .log();
         WalWriter writer = WalWriter.resume(read.reader(), walOptions);
-        if (!forced.isEmpty()) {
+        if (forces) {
             writer.append(forced, hardState);
             writer.sync();
             writer.handOver();
@@ -276,7 +298,7 @@ public final class Recovery {
                 identity,
                 wal,
                 writer,
-                forced.isEmpty() ? logged : hardState,
+                forces ? hardState : logged,
                 storage,
                 store,
                 snapshots,

@@ -14,9 +14,15 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.identity.SupersededHistories;
 import dev.cairn.member.loop.LoopLimits;
+import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RequestHeader;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.HardState;
@@ -27,6 +33,8 @@ import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.snapshot.DatabaseExport;
 import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.NewestRevision;
+import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.wal.SnapListener;
 import dev.cairn.wal.WalDirectory;
@@ -36,6 +44,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +59,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(120)
 class RestartTest {
     private static final String NOT_PAIRED = "was not written with the data";
+    private static final String KEEP_REVISION = "--force-new-cluster-bump-revision=false";
+    private static final ByteString KEY = ByteString.copyFromUtf8("key");
     private static final List<Member> THREE = LongStream.rangeClosed(1, 3)
             .mapToObj(id -> new Member(id, List.of("http://127.0.0.1:" + id), false, "m" + id, List.of()))
             .toList();
@@ -57,10 +68,13 @@ class RestartTest {
     @TempDir
     Path temp;
 
+    private boolean copyFails;
+
     /** Founds or restarts a member of {@link #THREE}. */
-    private RecoveredState open(long id, String data, String log, boolean forced) throws Exception {
-        List<String> flags = List.of(
-                "--data-dir=" + temp.resolve(data), "--wal-dir=" + temp.resolve(log), "--force-new-cluster=" + forced);
+    private RecoveredState open(long id, String data, String log, boolean forced, String... more) throws Exception {
+        List<String> flags = new ArrayList<>(List.of(
+                "--data-dir=" + temp.resolve(data), "--wal-dir=" + temp.resolve(log), "--force-new-cluster=" + forced));
+        flags.addAll(List.of(more));
         ServerConfig config = ((Outcome.Start) CommandLine.read(flags, Map.of())).config();
         Path lmdb = Files.createDirectories(config.memberDir().resolve("lmdb"));
         Path snap = Files.createDirectories(config.memberDir().resolve("snap"));
@@ -69,7 +83,7 @@ class RestartTest {
                 LoopLimits.forHeap(config.heapBytes()),
                 new Recovery.Paths(config.walDir(), snap, lmdb),
                 StoreOptions.lmdb(lmdb, 0),
-                path -> StoreOptions.lmdb(path, 0),
+                path -> copyFails ? StoreOptions.lmdb(Path.of("/dev/null"), 0) : StoreOptions.lmdb(path, 0),
                 WalOptions.of(Runnable::run, WalListener.NONE).withSegmentBytes(1 << 16),
                 SnapListener.NONE);
         return WalDirectory.exists(config.walDir())
@@ -240,7 +254,72 @@ class RestartTest {
         assertThat(start("data", "log", false)).isEqualTo(3);
     }
 
-    /** Nothing is applied here, so each start that forces appends the two removals again. */
+    /** Leaves a write in the log that is neither applied nor known to be committed. */
+    private void logWrite() throws Exception {
+        run(1, "data", "log");
+        RecoveredState state = open(1, "data", "log", false);
+        InternalRaftRequest put = InternalRaftRequest.newBuilder()
+                .setHeader(RequestHeader.newBuilder().setID(1))
+                .setPut(PutRequest.newBuilder().setKey(KEY).setValue(KEY))
+                .build();
+        state.wal().append(List.of(new Entry(2, 5, EntryType.NORMAL, put.toByteString())), new HardState(2, 1, 4));
+        state.wal().sync();
+        close(state);
+    }
+
+    /** Returns the revision of a forced member, which must have the logged write and no history. */
+    private long assertRaised(boolean forced) throws Exception {
+        RecoveredState state = open(1, "data", "log", forced);
+        try {
+            MvccStore store = state.store();
+            assertThat(store.currentRevision())
+                    .isGreaterThan(RevisionBump.MARGIN)
+                    .isEqualTo(store.compactedRevision());
+            assertThat(store.holdsAny(KeyRange.ofPrefix(KEY))).isTrue();
+            assertThat(state.raftStorage().firstIndex())
+                    .as("a new member must not replay the log to the old revision")
+                    .isEqualTo(6);
+            assertThat(new Cluster(state.identity(), store).view().members())
+                    .as("the former peers, which are searched for rivals")
+                    .hasSize(3);
+            DatabaseExport.writeSnapshot(store, temp.resolve("snapshot"), (done, all) -> {});
+            try (DatabaseFile saved = DatabaseFile.open(temp.resolve("snapshot"), false, WorkProgress.UNSEEN)) {
+                assertThat(NewestRevision.of(saved).revision()).isEqualTo(store.currentRevision());
+            }
+            return store.currentRevision();
+        } finally {
+            close(state);
+        }
+    }
+
+    @Test
+    void shouldBeginAForcedClusterAboveTheRevisionsOfTheLostMembersOnce() throws Exception {
+        logWrite();
+        long first = assertRaised(true);
+        assertThat(assertRaised(true)).isEqualTo(first);
+        assertThat(assertRaised(false)).isEqualTo(first);
+        assertThat(assertRaised(true)).isGreaterThanOrEqualTo(first + RevisionBump.MARGIN);
+    }
+
+    @Test
+    void shouldRaiseTheRevisionAtTheNextStartAfterAFailure() throws Exception {
+        logWrite();
+        copyFails = true;
+        assertThatThrownBy(() -> start("data", "log", true)).hasMessageContaining(KEEP_REVISION);
+        copyFails = false;
+        assertRaised(true);
+    }
+
+    @Test
+    void shouldKeepTheRevisionOfAForcedClusterIfAsked() throws Exception {
+        logWrite();
+        RecoveredState state = open(1, "data", "log", true, KEEP_REVISION);
+        assertThat(state.store().currentRevision()).isOne();
+        assertThat(state.hardState().commit()).isEqualTo(7);
+        close(state);
+    }
+
+    /** The removals are not applied here, so each start that forces appends the two removals again. */
     @Test
     void shouldForceOnlyWhenTheFlagAppears() throws Exception {
         assertThat(start("data", "log", false)).isEqualTo(3);
