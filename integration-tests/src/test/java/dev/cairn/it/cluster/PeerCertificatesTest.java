@@ -11,10 +11,12 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -130,6 +132,16 @@ class PeerCertificatesTest {
 
             member.await("the warning", PATIENCE, () -> member.log().contains("unknown_ca"));
             assertThat(member.log()).containsOnlyOnce("rejected connection on peer endpoint");
+
+            // A request without TLS may carry a password.
+            byte[] request = "GET /SECRET HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+            try (Socket socket =
+                    new Socket("127.0.0.1", URI.create(member.peerUrl()).getPort())) {
+                socket.getOutputStream().write(request);
+                member.await(
+                        "the warning", PATIENCE, () -> member.log().contains("does not look like a TLS handshake"));
+            }
+            assertThat(member.log()).doesNotContain("SECRET", HexFormat.of().formatHex(request));
         }
     }
 

@@ -8,6 +8,7 @@ import dev.cairn.transport.tls.ServerTls;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.X509Certificate;
@@ -206,7 +207,10 @@ final class TlsHandshakeGate extends GatedDecoder {
         while (reason.getCause() != null && reason.getCause().getMessage() != null) {
             reason = reason.getCause();
         }
-        String text = String.valueOf(reason.getMessage());
+        // Netty's text has the received bytes, which may be a request with a password. This one is etcd's.
+        String text = reason instanceof NotSslRecordException
+                ? "tls: first record does not look like a TLS handshake"
+                : String.valueOf(reason.getMessage());
         // A Java client that gives up, such as a peer after its dial timeout, sends this alert before it closes.
         if (failure instanceof ClosedChannelException || text.contains("user_canceled")) {
             refusals.logEnd(ctx.channel(), shown, text);
