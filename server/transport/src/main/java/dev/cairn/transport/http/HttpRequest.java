@@ -25,6 +25,9 @@ public record HttpRequest(
         byte[] body,
         boolean secure,
         @Nullable HttpConnection connection) {
+    /** Among the headers if the client has written "host" in lower case. No header of a client can have this name. */
+    public static final String LOWER_CASE_HOST = ":lower-case-host";
+
     private static final int PARAMETERS_MAX = 1000;
 
     /** Creates a request from the target of the request line, which may have the form {@code http://host/path}. */

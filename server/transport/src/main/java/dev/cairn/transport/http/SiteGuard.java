@@ -131,8 +131,19 @@ public final class SiteGuard implements HttpHandler {
                 || (request.header("origin") != null && !socketOfLibrary)
                 // All browser engines have this word in their name.
                 || (agent != null && agent.contains("Gecko"))
-                // Node's fetch sends Accept-Language too, with a Sec-Fetch-Mode. Browsers never send that one alone.
-                || (request.header("accept-language") != null && request.header("sec-fetch-mode") == null);
+                || (request.header("accept-language") != null && !isFetchOfServer(request));
+    }
+
+    /**
+     * Whether the request comes from the fetch of Node or Deno, which sends Accept-Language too. A page can imitate
+     * their values, but neither send Sec-Fetch-Mode alone, nor change the spelling of Host. A proxy can change that
+     * spelling, so Priority counts as well, which current browsers add.
+     */
+    private static boolean isFetchOfServer(HttpRequest request) {
+        return request.header("sec-fetch-mode") != null
+                || ("*".equals(request.header("accept-language"))
+                        && request.header(HttpRequest.LOWER_CASE_HOST) != null
+                        && request.header("priority") == null);
     }
 
     private boolean isSafeForBrowsers(String host) {

@@ -307,6 +307,9 @@ final class Http1Handler extends ChannelDuplexHandler {
         for (Map.Entry<String, String> header : request.headers()) {
             headers.computeIfAbsent(header.getKey().toLowerCase(Locale.ROOT), name -> new ArrayList<>(1))
                     .add(header.getValue());
+            if (header.getKey().equals("host")) {
+                headers.put(HttpRequest.LOWER_CASE_HOST, List.of(""));
+            }
         }
         return headers;
     }

@@ -109,10 +109,20 @@ class SiteGuardTest {
         "the kubelet, user-agent=kube-probe/1.34",
         "a hosted probe, user-agent=Mozilla/5.0+(compatible;+probe/2.0)",
         "Node's fetch, user-agent=node accept-language=* sec-fetch-mode=cors",
+        "Node 26 and Deno, user-agent=node accept-language=* :lower-case-host=",
         "Python's websocket-client, origin=http://service.test:2379 upgrade=websocket"
     })
     void shouldServeOtherClientsUnderAnyName(String client, String headers) {
         assertThat(status("", "service.test:2379", headers)).as(client).isEqualTo(200);
+    }
+
+    @Test
+    void shouldRefuseAPageThatImitatesNode() {
+        String imitated = "user-agent=node accept-language=*";
+        assertThat(status("", "site.test", imitated)).isEqualTo(421);
+        assertThat(status("", "site.test", imitated + " priority=u=4 :lower-case-host="))
+                .as("behind a proxy that writes names in lower case")
+                .isEqualTo(421);
     }
 
     @Test
