@@ -146,7 +146,21 @@ public final class CommandLine {
     private Notice running() {
         List<String> args = new ArrayList<>(arguments.size() + 1);
         args.add("etcd");
-        args.addAll(arguments);
+        Option<?> awaitsValue = null;
+        for (String argument : arguments) {
+            int equals = argument.indexOf('=');
+            String flag = equals < 0 ? argument : argument.substring(0, equals);
+            Option<?> option = flag.startsWith("-") ? Options.byName(flag.replaceFirst("^--?", "")) : null;
+            if (awaitsValue != null) {
+                args.add(shown(awaitsValue, argument));
+                awaitsValue = null;
+            } else if (option != null && equals >= 0) {
+                args.add(flag + "=" + shown(option, argument.substring(equals + 1)));
+            } else {
+                args.add(argument);
+                awaitsValue = option == null || option.kind.standsAlone() ? null : option;
+            }
+        }
         return Notice.info(Notice.RUNNING, "args", args);
     }
 
@@ -291,7 +305,15 @@ public final class CommandLine {
                     "environment-variable",
                     entry.getKey() + (entry.getValue().isEmpty() ? "=" : "=***")));
         }
-        return error == null ? null : failed(error);
+        if (error != null) {
+            return failed(error);
+        }
+        try {
+            new IgnoredSettings(values).checkUnknownVariables(unknown);
+            return null;
+        } catch (ConfigException e) {
+            return failed(e.getMessage());
+        }
     }
 
     /** A value for the log, without a password of its own or in a URL. */

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Judges the settings that a member with a configuration file does not read: flags, variables, and keys in the wrong
- * place. etcd ignores them all. Here the start is refused if one of them asks for a protection that the file does not
- * provide, or names the directory with the member's data. Confined to one call.
+ * Judges the settings that a member does not read: unknown keys and variables, and flags and variables beside a
+ * configuration file. etcd ignores them all. Here the start is refused if one of them asks for a protection that the
+ * member would lack, or names the directory with the member's data. Confined to one call.
  */
 final class IgnoredSettings {
     /** The options that guard against a leak or a loss when they differ from their defaults. */
@@ -44,11 +44,11 @@ final class IgnoredSettings {
             Options.BACKUP_KEY_FILE,
             Options.DATA_DIR);
 
-    private final Values file;
+    private final Values used;
 
-    /** @param file the values that the file sets */
-    IgnoredSettings(Values file) {
-        this.file = file;
+    /** @param used the values that the member has read */
+    IgnoredSettings(Values used) {
+        this.used = used;
     }
 
     void checkBeside(Values flags, Map<String, String> environment) throws ConfigException {
@@ -60,19 +60,43 @@ final class IgnoredSettings {
         }
     }
 
+    /**
+     * Judges the unknown variables of a member without a file. Other programs have variables with the same prefix, so
+     * only a near miss counts, or the name that a CA had up to etcd 3.3.
+     */
+    void checkUnknownVariables(Map<String, String> unknown) throws ConfigException {
+        for (Map.Entry<String, String> variable : unknown.entrySet()) {
+            String name = variable.getKey();
+            Option<?> meant = switch (name) {
+                case "ETCD_CA_FILE" -> used.isChanged(Options.CERT_FILE) ? Options.TRUSTED_CA_FILE : null;
+                case "ETCD_PEER_CA_FILE" -> Options.PEER_TRUSTED_CA_FILE;
+                default ->
+                    UnknownKeys.misspelt(name.substring(CommandLine.PREFIX.length()), name.contains("PEER"))
+                            .orElse(null);
+            };
+            if (meant != null
+                    && GUARDS.contains(meant)
+                    && meant != Options.DATA_DIR
+                    && isGuard(meant, valueOf(meant, SavedText.ofVariable(variable.getValue())))
+                    && !isGuard(meant, used.get(meant))) {
+                throw new ConfigException("the variable " + name + " is unknown, and has no effect; set "
+                        + meant.environmentName() + ", or unset that variable");
+            }
+        }
+    }
+
     /** @param problem says which setting has no effect */
     void checkText(Option<?> option, String text, String problem) throws ConfigException {
-        if (text.isEmpty()) {
-            return;
-        }
-        Object value;
+        check(option, valueOf(option, text), problem);
+    }
+
+    private static Object valueOf(Option<?> option, String text) {
         try {
-            value = option.parse(text);
+            return text.isEmpty() ? text : option.parse(text);
         } catch (ConfigException e) {
             // A text such as "yes" still shows what was meant.
-            value = text;
+            return text;
         }
-        check(option, value, problem);
     }
 
     private void check(Option<?> option, Object value, String problem) throws ConfigException {
@@ -81,7 +105,7 @@ final class IgnoredSettings {
         }
         if (option == Options.DATA_DIR) {
             checkDataDir(value.toString(), problem);
-        } else if (!isGuard(option, file.get(option))) {
+        } else if (!isGuard(option, used.get(option))) {
             throw new ConfigException(problem + "; set " + place(option) + " of the file, or remove that setting");
         }
     }
@@ -97,10 +121,10 @@ final class IgnoredSettings {
 
     /** A member that has its data where the file says goes on, and so does a new one whose file names a directory. */
     private void checkDataDir(String ignored, String problem) throws ConfigException {
-        boolean named = file.isChanged(Options.DATA_DIR);
-        String used = named ? file.get(Options.DATA_DIR) : file.get(Options.NAME) + ".etcd";
-        if (!hasMember(used) && (!named || hasMember(ignored))) {
-            throw new ConfigException(problem + ", so the member would start without data in " + used
+        boolean named = used.isChanged(Options.DATA_DIR);
+        String directory = named ? used.get(Options.DATA_DIR) : used.get(Options.NAME) + ".etcd";
+        if (!hasMember(directory) && (!named || hasMember(ignored))) {
+            throw new ConfigException(problem + ", so the member would start without data in " + directory
                     + "; set \"data-dir: " + ignored + "\" in the file, or remove that setting");
         }
     }

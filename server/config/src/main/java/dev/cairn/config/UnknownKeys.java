@@ -100,14 +100,39 @@ final class UnknownKeys {
         }
         // The sections for clients and for peers have keys of the same names.
         boolean forPeers = letters(key).contains("peer");
-        String name = lastLetters(entry.name);
-        Option<?> meant = Collections.min(
+        Option<?> meant = misspelt(entry.name, forPeers)
+                .or(() -> abbreviated(entry.name, forPeers))
+                .orElse(null);
+        if (meant != null && IgnoredSettings.GUARDS.contains(meant)) {
+            ignored.checkText(meant, textOf(entry.value), "the key " + key + problem);
+        }
+    }
+
+    /** The option whose flag, variable or key is nearly this name. */
+    static Optional<Option<?>> misspelt(String written, boolean forPeers) {
+        String name = lastLetters(written);
+        Option<?> nearest = Collections.min(
                 Options.all(),
                 Comparator.<Option<?>>comparingInt(option -> mistakes(name, option))
                         .thenComparing(option -> option.name.startsWith("peer") != forPeers));
-        if (IgnoredSettings.GUARDS.contains(meant) && mistakes(name, meant) <= name.length() / LETTERS_PER_MISTAKE) {
-            ignored.checkText(meant, textOf(entry.value), "the key " + key + problem);
-        }
+        return mistakes(name, nearest) <= name.length() / LETTERS_PER_MISTAKE ? Optional.of(nearest) : Optional.empty();
+    }
+
+    /** The protection whose flag has all of the name's several words, such as {@code ca-file} of etcd 3.3. */
+    private static Optional<Option<?>> abbreviated(String written, boolean forPeers) {
+        List<String> words = words(written);
+        return IgnoredSettings.GUARDS.stream()
+                .filter(option -> words.size() > 1 && words(flagOf(option)).containsAll(words))
+                .min(Comparator.comparing(option -> option.name.startsWith("peer") != forPeers));
+    }
+
+    /** The allowed names of clients have only a key, which lacks a word that the flag for peers has. */
+    private static String flagOf(Option<?> option) {
+        return option == Options.CLIENT_CERT_ALLOWED_CN ? "client-cert-allowed-cn" : option.name;
+    }
+
+    private static List<String> words(String name) {
+        return List.of(shortened(name).toLowerCase(Locale.ROOT).split("[-_]", -1));
     }
 
     /** The first element stands for a list. Nested lists are not expanded, because aliases can make them huge. */

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -433,6 +434,46 @@ class CommandLineTest {
         assertThat(config.notices().toString())
                 .contains("ETCD_DISCOVERY_PASSWORD", "http://***@127.0.0.1:1", "ETCD_ROOT_PASSWORD")
                 .doesNotContain("HIDDEN");
+    }
+
+    @Test
+    void shouldLogNoPasswordOfAFlag() {
+        String notices = config(
+                        Map.of(),
+                        "--discovery-password",
+                        "HIDDEN",
+                        "--enable-v2",
+                        "-discovery-password=HIDDEN",
+                        "--discovery-proxy=http://user:HIDDEN@127.0.0.1:1",
+                        "--name=a")
+                .notices()
+                .toString();
+        assertThat(notices)
+                .contains("--discovery-password, ***, --enable-v2", "-proxy=http://***@127.0.0.1:1, --name=a")
+                .doesNotContain("HIDDEN");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ETCD_TRUSTED_CA_FIEL, ETCD_TRUSTED_CA_FILE",
+        "ETCD_CA_FILE, ETCD_TRUSTED_CA_FILE",
+        "ETCD_PEER_CA_FILE, ETCD_PEER_TRUSTED_CA_FILE",
+        "ETCD_CLIENT_CERTS_AUTH, ETCD_CLIENT_CERT_AUTH"
+    })
+    void shouldRefuseAnUnknownVariableThatAsksForAProtection(String written, String meant) {
+        assertThat(last(exit(Map.of(written, "true"), "--cert-file=a", "--key-file=b"))
+                        .toString())
+                .contains(written + " is unknown", "set " + meant);
+    }
+
+    @Test
+    void shouldAllowTheVariablesOfClientsAndOfKubernetes() {
+        Map<String, String> variables = new HashMap<>(Map.of("ETCD_CERT_FILE", "", "ETCD_TRUSTED_CA_FIEL", ""));
+        for (String name :
+                "CA_FILE CA_CERT_FILE CACERT CERT KEY CLIENT_CERT CLIENT_PORT ENDPOINTS PORT".split(" ", -1)) {
+            variables.put("ETCD_" + name, "a");
+        }
+        assertThat(config(variables).notices().toString()).contains("ETCD_CA_FILE=***");
     }
 
     @Test

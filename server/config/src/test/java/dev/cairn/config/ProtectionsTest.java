@@ -139,6 +139,9 @@ class ProtectionsTest {
             name: a;peer-transport-security: {peer-cert-file: c} | '' | cert-file under peer-transport-security
             name: a;peer-transport-security: {crl-file: l} | '' | crlfile under peertlsinfo
             name: a;client-transport-security: {client-cert-auht: yes} | '' | client-cert-auht is unknown
+            name: a;client-transport-security: {ca-file: c} | '' | trusted-ca-file under client-transport-security
+            name: a;peer-transport-security: {trusted-ca: c} | '' | trusted-ca-file under peer-transport-security
+            name: a;client-transport-security: {cert-allowed-cn: n} | '' | allowed-cn under client-transport-security
             name: a;socket-options: {audit-log: a} | '' | audit-log at the top level
             name: a;ETCD_AUDIT_LOG: a | '' | audit-log at the top level
             name: a;---;initial-root-password-file: p | '' | in a second document
@@ -156,7 +159,7 @@ class ProtectionsTest {
             name: a | --name=b ETCD_AUTO_REPAIR=true ETCD_CLIENT_CERT_AUTH=false ETCD_CERT_FILE= ETCD_ENABLE_V2=true
             name: a | ETCD_HOST_WHITELIST=* ETCD_CONSOLE=write ETCD_TLS_MIN_VERSION=TLS1.2
             SECURED | ETCD_CLIENT_CERT_AUTH=true --cert-file=other
-            SECURED;client-cert-auth: true | ''
+            SECURED;client-cert-auth: true;ca-file: c | ''
             name: a;client-cert-auth: false;cert-file: "";allowed-cn: [];auto-tls: | ''
             name: a;proxy: 'off';log-file: l;debug: true;log-package-levels: x;wal_dir: w;tls_max_version: TLS1.3 | ''
             x: &tls {auto-tls: true};peer-transport-security: *tls;listen-peer-urls: https://127.0.0.1:2 | ''
