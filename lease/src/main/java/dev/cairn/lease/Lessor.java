@@ -93,6 +93,9 @@ public final class Lessor implements LeaseAttachments {
     /** The memory that a lease takes, with its entry in the map. */
     private static final int LEASE_BYTES = 128;
 
+    /** A new leader writes its first checkpoints after this part of the interval. */
+    private static final int FIRST_CHECKPOINT_DIVISOR = 32;
+
     static final int SCAN_MILLIS = 500;
 
     /**
@@ -137,6 +140,9 @@ public final class Lessor implements LeaseAttachments {
     /** The time of the last promotion plus its extension. */
     @GuardedBy("lock")
     private long extendedToNanos;
+
+    @GuardedBy("lock")
+    private long promotedNanos;
 
     /** The term whose checkpoints count at a promotion. Written by the apply loop. */
     private volatile long previousTerm;
@@ -304,6 +310,7 @@ public final class Lessor implements LeaseAttachments {
         synchronized (lock) {
             lease.checkpoint = checkpoint;
             lease.checkpointOffered &= checkpoint.seconds() > 0;
+            lease.inherited &= checkpoint.seconds() > 0;
             ExpiryWheel wheel = this.wheel;
             if (wheel != null && !lease.isExpired(elapsed(nowNanos))) {
                 planCheckpoint(lease, elapsed(nowNanos));
@@ -380,6 +387,7 @@ public final class Lessor implements LeaseAttachments {
     public void promote(long nowNanos, long extendNanos) {
         long now = elapsed(nowNanos);
         synchronized (lock) {
+            promotedNanos = now;
             extendedToNanos = saturatedAdd(now, extendNanos);
             // All leases move to the new wheel from that of the previous term, if there is one.
             ExpiryWheel fresh = new ExpiryWheel(now);
@@ -396,6 +404,7 @@ public final class Lessor implements LeaseAttachments {
                 lease.setExpiry(saturatedAdd(later(extendedToNanos, seconds), delay));
                 lease.spread = delay > 0;
                 lease.checkpointOffered = false;
+                lease.inherited = true;
                 planCheckpoint(lease, now);
                 if (lease.checkpoint.term() != Checkpoint.LASTING && options.checkpointIntervalSeconds() > 0) {
                     // The next leader accepts only the checkpoints of this term.
@@ -491,6 +500,7 @@ public final class Lessor implements LeaseAttachments {
      */
     private boolean postponeCheckpoint(Lease lease, long now) {
         synchronized (lock) {
+            lease.inherited = false;
             planCheckpoint(lease, now);
             return lease.hasCheckpoint();
         }
@@ -777,6 +787,10 @@ public final class Lessor implements LeaseAttachments {
             long remaining = (lease.expiry() - now + SECOND - 1) / SECOND;
             if (remaining >= lease.ttlSeconds) {
                 lease.checkpointOffered = offeredBefore;
+                if (lease.inherited) {
+                    planCheckpoint(lease, now);
+                    return;
+                }
             } else if (checkpoints < limits.checkpointsPerScan() && sink.checkpoint(lease.id, remaining)) {
                 checkpoints++;
             } else {
@@ -798,7 +812,15 @@ public final class Lessor implements LeaseAttachments {
     @GuardedBy("lock")
     private void planCheckpoint(Lease lease, long now) {
         long interval = options.checkpointIntervalSeconds();
-        lease.checkpointAtNanos = interval > 0 && lease.secondsToLive() > interval ? later(now, interval) : Lease.NEVER;
+        if (interval == 0 || lease.ttlSeconds <= interval) {
+            lease.checkpointAtNanos = Lease.NEVER;
+        } else if (lease.inherited) {
+            // Leaders may keep changing within the interval. The pauses double, so each records half of its time.
+            long ledSeconds = Math.max((now - promotedNanos) / SECOND, 1 + interval / FIRST_CHECKPOINT_DIVISOR);
+            lease.checkpointAtNanos = later(now, Math.min(interval, ledSeconds));
+        } else {
+            lease.checkpointAtNanos = lease.secondsToLive() > interval ? later(now, interval) : Lease.NEVER;
+        }
     }
 
     /** Removes every lease from the wheel. */

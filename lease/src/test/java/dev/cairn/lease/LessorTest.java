@@ -18,6 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
 class LessorTest {
@@ -605,13 +607,47 @@ class LessorTest {
         lessor.doWork(at(101));
         assertThat(sink.checkpoints).containsExactly(new RecordingSink.Checkpoint(1, 899));
 
-        // A short remaining TTL needs no further checkpoint; one that is cleared does.
-        lessor.checkpoint(1, Checkpoint.lasting(50), at(101));
-        lessor.doWork(at(300));
+        lessor.checkpoint(1, Checkpoint.lasting(899), at(101));
+        lessor.doWork(at(200));
         assertThat(sink.checkpoints).hasSize(1);
         lessor.checkpoint(1, Checkpoint.lasting(0), at(300));
         lessor.doWork(at(401) + 1);
         assertThat(sink.checkpoints).endsWith(new RecordingSink.Checkpoint(1, 599));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {15, 60, 105, 290})
+    void shouldExpireALongLeaseAlthoughLeadersChangeWithinTheInterval(int termSeconds) throws LeaseException {
+        Lessor lessor = new Lessor(tables, OPTIONS.withCheckpointInterval(300), sink, at(0));
+        lessor.promote(at(0), 0);
+        lessor.grant(1, 400, at(0));
+        int second = 0;
+        while (second < 2000 && sink.takeRevocations().isEmpty()) {
+            if (++second % termSeconds == 0) {
+                lessor.promote(at(second), at(1) - at(0));
+            }
+            lessor.doWork(at(second));
+            for (RecordingSink.Checkpoint asked : sink.checkpoints) {
+                lessor.checkpoint(1, Checkpoint.lasting(asked.remainingSeconds()), at(second));
+            }
+            sink.checkpoints.clear();
+        }
+        assertThat(second).isBetween(400, termSeconds + 2 * 400);
+    }
+
+    @Test
+    void shouldReturnToTheIntervalOnceAnInheritedLeaseIsRenewed() throws LeaseException {
+        Lessor lessor = new Lessor(tables, OPTIONS.withCheckpointInterval(300), sink, at(0));
+        lessor.grant(1, 400, at(0));
+        lessor.grant(2, 300, at(0));
+        lessor.promote(at(0), 0);
+        run(lessor, 0, 12);
+        assertThat(sink.checkpoints).extracting(RecordingSink.Checkpoint::lease).containsExactly(1L);
+
+        assertThat(lessor.renew(1, at(12)).state()).isEqualTo(Renewal.State.CHECKPOINTED);
+        lessor.checkpoint(1, Checkpoint.lasting(390), at(12));
+        run(lessor, 12, 299);
+        assertThat(sink.checkpoints).hasSize(1);
     }
 
     private static void run(Lessor lessor, long fromSeconds, long toSeconds) {
