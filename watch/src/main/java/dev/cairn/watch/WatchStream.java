@@ -42,6 +42,12 @@ public final class WatchStream {
     private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
     private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 
+    /** A cluster that begins with a raised revision is compacted at least this far. */
+    private static final long RESTORED_REVISION_MIN = 1_000_000_000;
+
+    /** A member that serves clients is not this far behind the revisions that they have seen. */
+    private static final long LAG_REVISIONS_MAX = 1_000_000;
+
     /** An empty key in a request means the lowest key. */
     private static final ByteString LEAST_KEY = ByteString.copyFrom(new byte[] {0});
 
@@ -260,6 +266,17 @@ public final class WatchStream {
         return false;
     }
 
+    /**
+     * Two restores of one day begin in no particular order, so a client may resume far ahead of this cluster. It would
+     * wait for ever. Its start is moved below the compaction, which makes it read again.
+     */
+    private WatchCreateRequest withinHistory(WatchCreateRequest request) {
+        long compacted = hub.log().compactedRevision();
+        boolean ofOtherHistory = compacted >= RESTORED_REVISION_MIN
+                && request.getStartRevision() - hub.log().currentRevision() > LAG_REVISIONS_MAX;
+        return ofOtherHistory ? request.toBuilder().setStartRevision(1).build() : request;
+    }
+
     private void create(WatchCreateRequest request) {
         if (request.getStartRevision() < 0) {
             refuse(COMPACTED);
@@ -280,7 +297,7 @@ public final class WatchStream {
             refuse(DUPLICATE_ID);
             return;
         }
-        Watcher watcher = new Watcher(id, backlog, range, request);
+        Watcher watcher = new Watcher(id, backlog, range, withinHistory(request));
         watchers.add(watcher);
         watcherBytes += bytesOf(range);
         hub.counters().watchers.incrementAndGet();

@@ -253,6 +253,16 @@ class ClusterTest {
             group.member(0).withFlags(group.flags(0, "new", "--force-new-cluster"));
             group.start(0);
             assertThat(group.ctl(0, "watch", "k", "--rev=" + (lost + 1)).err()).contains("has been compacted");
+            long raised = group.client(0).revision();
+            assertThat(group.ctl(0, "watch", "k", "--rev=" + (raised + 500_000_000))
+                            .err())
+                    .as("a client of another restore")
+                    .contains("has been compacted");
+            Command early = Command.start(Command.etcdctl(group.member(0), "watch", "w", "--rev=" + (raised + 2)));
+            group.client(0).put("w", "first", 0);
+            group.client(0).put("w", "second", 0);
+            assertThat(early.awaitLines(3, Group.LIMIT)).contains("second");
+            early.kill();
             assertThat(group.values(0, "k")).containsExactly("v");
             group.ctlUntilDone(0, "put", "k", "alone");
             assertThat(group.ctlUntilDone(0, "member", "list").lines()).hasSize(1);

@@ -199,7 +199,9 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         spec.commandLine()
                 .getErr()
                 .println("All members must begin at revision " + first
-                        + ". If one shows another, restore it again with --first-revision=" + first + ".");
+                        + ". If one shows another, restore it again with --first-revision=" + first + "."
+                        + " If clients have used the same restore earlier today, restore all members with a new"
+                        + " --initial-cluster-token instead.");
     }
 
     private void restorePoint(
