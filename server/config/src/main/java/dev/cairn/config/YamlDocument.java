@@ -4,9 +4,11 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -35,6 +37,21 @@ final class YamlDocument {
 
     /** etcd prints numbers from this value on with an exponent, which integer fields reject. */
     private static final BigDecimal WHOLE_END = new BigDecimal("1e21");
+
+    /** The beginnings of the library's common messages, up to where they quote the document. */
+    private static final List<String> PROBLEMS = List.of(
+            "mapping values are not allowed here",
+            "sequence entries are not allowed here",
+            "could not find expected ':'",
+            "expected <block end>",
+            "expected ',' or ']'",
+            "expected ',' or '}'",
+            "found unexpected end of stream",
+            "found unknown escape character",
+            "found undefined alias",
+            "special characters are not allowed",
+            "Nesting Depth exceeded",
+            "Number of aliases for non-scalar nodes exceeds the specified max");
 
     private YamlDocument() {}
 
@@ -81,17 +98,33 @@ final class YamlDocument {
             String where = e.getProblemMark() == null
                     ? ""
                     : "line " + (e.getProblemMark().getLine() + 1) + ": ";
-            throw new ConfigException("error converting YAML to JSON: yaml: " + where + e.getProblem());
+            throw failure(where + describe(e.getProblem()));
         } catch (YAMLException e) {
-            throw new ConfigException("error converting YAML to JSON: yaml: " + e.getMessage());
+            throw failure(describe(e.getMessage()));
         } catch (StackOverflowError e) {
             // The nesting limit does not cover every path of the parser. The stack has been unwound here.
-            throw new ConfigException("error converting YAML to JSON: yaml: document is nested too deeply");
+            throw failure("document is nested too deeply");
         } catch (RuntimeException e) {
             // The library throws these when a tag does not fit its value: no digits after !!int, a list after !!set.
-            throw new ConfigException(
-                    "error converting YAML to JSON: yaml: a tag does not fit its value: " + e.getMessage());
+            throw failure("a tag or an escape does not fit its value");
         }
+    }
+
+    private static ConfigException failure(String reason) {
+        return new ConfigException("error converting YAML to JSON: yaml: " + reason);
+    }
+
+    /** Returns a constant text, because the library's messages quote the document, which may hold a password. */
+    private static String describe(@Nullable String problem) {
+        String text = String.valueOf(problem);
+        if (text.startsWith("found character ")) {
+            return "found character that cannot start any token. Do not use a TAB for indentation, and quote a value"
+                    + " that begins with '@', '`' or '%'";
+        }
+        return PROBLEMS.stream()
+                .filter(text::startsWith)
+                .findFirst()
+                .orElse("invalid syntax or tag; quote a value that has special characters");
     }
 
     /** Returns whether the remaining documents have any content. */
@@ -179,7 +212,7 @@ final class YamlDocument {
                 try {
                     return new Numeral(GoSyntax.whole(text.replace("_", "")), text);
                 } catch (ConfigException e) {
-                    throw new YAMLException("cannot decode !!str `" + text + "` as a !!int", e);
+                    throw new YAMLException("not a whole number", e);
                 }
             }
         }

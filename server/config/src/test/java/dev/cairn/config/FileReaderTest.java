@@ -327,6 +327,28 @@ class FileReaderTest {
         assertThat(error(yaml)).startsWith("error converting YAML to JSON: yaml: ");
     }
 
+    /** These are passwords that need quotes, and lack them. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "*hunter",
+                "!hunter!2",
+                "!!hunter",
+                "!<hunter> 2",
+                "!!int hunter",
+                "!!float hunter",
+                "!!timestamp hunter",
+                "\"\\Uhunter22\"",
+                "!%hunter",
+                "hunter: 2",
+                "@hunter"
+            })
+    void shouldQuoteNoTextOfABrokenDocument(String password) throws IOException {
+        assertThat(error("discovery-config:\n  client:\n    auth:\n      password: " + password))
+                .startsWith("error converting YAML to JSON: yaml: ")
+                .doesNotContain("hu");
+    }
+
     @Test
     @Timeout(10)
     void shouldRefuseBombs() throws IOException {
