@@ -10,6 +10,7 @@ import dev.cairn.testing.tls.TlsClient;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,7 +84,20 @@ class GrpcProxyTlsTest {
                             .exit())
                     .as("a client without a certificate")
                     .isNotZero();
-            assertChecksResumedSessions(URI.create("//" + proxy.target()).getPort());
+            int port = URI.create("//" + proxy.target()).getPort();
+            assertChecksResumedSessions(port);
+            assertClosesRevokedConnection(port);
+        }
+    }
+
+    private void assertClosesRevokedConnection(int port) throws IOException {
+        Authority.Issued bob = authority.client("bob");
+        try (Socket open = new TlsClient(bob, "TLSv1.3", "localhost").secure(new Socket("127.0.0.1", port))) {
+            open.getOutputStream()
+                    .write("GET /nothing HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertThat(open.getInputStream().read()).isEqualTo('H');
+            authority.writeRevocations(file("crl"), bob);
+            assertThat(open.getInputStream().readAllBytes()).asString().contains("404");
         }
     }
 

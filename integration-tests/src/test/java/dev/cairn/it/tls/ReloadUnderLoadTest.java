@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: CA certificates, server certificate, key and revocation list can all be replaced under load without a failed
  * request. Method: a CA is repeatedly replaced in the way operators do it (first both CAs, then new certificates, then
  * only the new CA), with files that are renamed and files that are overwritten. Meanwhile, puts are sent over one
- * permanent connection and over a sequence of new connections.
+ * permanent connection, whose client has a CA that stays, and over a sequence of new connections.
  */
 @Tag("cluster")
 @Timeout(600)
@@ -51,6 +51,9 @@ class ReloadUnderLoadTest {
     Path directory;
 
     private final Queue<String> failures = new ConcurrentLinkedQueue<>();
+    /** With its long name, a bundle that is half written ends within a certificate. */
+    private final Authority staying = new Authority("s".repeat(60));
+
     private final AtomicInteger steady = new AtomicInteger();
     private final AtomicInteger connections = new AtomicInteger();
     private volatile @Nullable SSLContext identity;
@@ -67,7 +70,7 @@ class ReloadUnderLoadTest {
         Authority.Issued server = current.issue("EC", Authority.Use.SERVER, "server", "127.0.0.1");
         Authority.Issued client = current.issue("EC", Authority.Use.CLIENT, "client");
         Authority.write(server, file("cert"), file("key"));
-        current.write(file("ca"));
+        Replacement.ATOMIC.replace(file("ca"), current.pem() + staying.pem(), () -> {});
         current.writeRevocations(file("crl"));
         try (ServerProcess process = ServerProcess.prepare(Programs.ours(), directory.resolve("server"))
                 .reserve()) {
@@ -80,7 +83,7 @@ class ReloadUnderLoadTest {
                                     "--client-crl-file=" + file("crl"))
                             .toArray(String[]::new))
                     .start();
-            Authority.write(client, file("client.crt"), file("client.key"));
+            Authority.write(staying.client("lasting"), file("client.crt"), file("client.key"));
             ManagedChannel lasting = Grpc.newChannelBuilder(
                             process.target(),
                             TlsChannelCredentials.newBuilder()
@@ -121,7 +124,7 @@ class ReloadUnderLoadTest {
             throws GeneralSecurityException, IOException {
         SSLContext former = Objects.requireNonNull(identity);
         Runnable between = () -> awaitConnections(2);
-        how.replace(file("ca"), old.pem() + next.pem(), between);
+        how.replace(file("ca"), old.pem() + next.pem() + staying.pem(), between);
         Authority.Issued client = next.issue("EC", Authority.Use.CLIENT, "client");
         identity = Authority.context(client, List.of(old, next));
         awaitConnections(3);
@@ -133,7 +136,7 @@ class ReloadUnderLoadTest {
         await("the new certificate")
                 .atMost(LIMIT)
                 .until(() -> server.certificate().equals(shown.get()) || !failures.isEmpty());
-        how.replace(file("ca"), next.pem(), between);
+        how.replace(file("ca"), next.pem() + staying.pem(), between);
         Authority.Issued revoked = next.issue("EC", Authority.Use.CLIENT, "client");
         SSLContext asRevoked = Authority.context(revoked, List.of(next));
         awaitConnections(2);

@@ -48,19 +48,30 @@ public final class Authorities {
 
     /** Returns the path from the client's certificate to its authority. */
     public List<ParsedCertificate> checkClient(X509Certificate[] chain) throws CertificateException {
-        return check(chain, FOR_CLIENTS);
+        return check(chain, FOR_CLIENTS, true);
     }
 
     /** Returns the path from the server's certificate to its authority. */
     public List<ParsedCertificate> checkServer(X509Certificate[] chain) throws CertificateException {
-        return check(chain, FOR_SERVERS);
+        return check(chain, FOR_SERVERS, true);
+    }
+
+    /** Whether a chain would be accepted if neither its certificates nor the authorities had a period of validity. */
+    public boolean trustsAtAnyTime(X509Certificate[] chain, boolean ofServer) {
+        try {
+            check(chain, ofServer ? FOR_SERVERS : FOR_CLIENTS, false);
+            return true;
+        } catch (CertificateException e) {
+            return false;
+        }
     }
 
     X509Certificate[] certificates() {
         return trusted.get().toArray(X509Certificate[]::new);
     }
 
-    private List<ParsedCertificate> check(X509Certificate[] chain, String use) throws CertificateException {
+    private List<ParsedCertificate> check(X509Certificate[] chain, String use, boolean checksTime)
+            throws CertificateException {
         Set<ParsedCertificate> sent = new LinkedHashSet<>();
         for (X509Certificate each : chain) {
             ParsedCertificate parsed = ParsedCertificate.of(each);
@@ -73,8 +84,8 @@ public final class Authorities {
         if (!own.hasKeyForTls()) {
             throw new CertificateException("tls: certificate contains an unsupported public key");
         }
-        checkAlone(own);
-        Search search = new Search(trusted.get(), sent, use);
+        checkAlone(own, checksTime);
+        Search search = new Search(trusted.get(), sent, use, checksTime);
         List<ParsedCertificate> found = search.complete(List.of(own));
         if (found == null) {
             throw search.failure();
@@ -82,11 +93,13 @@ public final class Authorities {
         return found;
     }
 
-    private static void checkAlone(ParsedCertificate certificate) throws CertificateException {
+    private static void checkAlone(ParsedCertificate certificate, boolean checksTime) throws CertificateException {
         if (certificate.hasUnsupportedCriticalExtension()) {
             throw new CertificateException("x509: unhandled critical extension");
         }
-        certificate.checkValidity();
+        if (checksTime) {
+            certificate.checkValidity();
+        }
     }
 
     /** The search for a valid path, among sent certificates in any order. Confined to one call. */
@@ -94,11 +107,13 @@ public final class Authorities {
         private final Set<ParsedCertificate> roots;
         private final List<ParsedCertificate> candidates;
         private final String use;
+        private final boolean checksTime;
         private int links;
         private @Nullable CertificateException ofLink;
         private @Nullable CertificateException ofPath;
 
-        Search(Set<ParsedCertificate> roots, Set<ParsedCertificate> sent, String use) {
+        Search(Set<ParsedCertificate> roots, Set<ParsedCertificate> sent, String use, boolean checksTime) {
+            this.checksTime = checksTime;
             this.roots = roots;
             this.use = use;
             candidates = new ArrayList<>(roots);
@@ -142,7 +157,7 @@ public final class Authorities {
             links++;
             try {
                 last.checkSignature(issuer);
-                checkAlone(issuer);
+                checkAlone(issuer, checksTime);
                 if (start.size() - 1 > issuer.extensions().pathLength) {
                     throw new CertificateException("x509: too many intermediates for path length constraint");
                 }

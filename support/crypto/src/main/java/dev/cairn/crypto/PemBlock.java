@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
  */
 public record PemBlock(String type, String headers, byte[] content, int line) {
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([^\n-]*)-----");
+    private static final Pattern END = Pattern.compile("-----END [^\n-]*-----");
 
     /** What may stand before a block in its line: blanks, quotes, a byte order mark, or the name of a variable. */
     private static final Pattern LEAD =
@@ -65,6 +66,12 @@ public record PemBlock(String type, String headers, byte[] content, int line) {
             skipped.accept(String.valueOf(each.getValue().getMessage()));
         }
         return blocks;
+    }
+
+    /** Whether the last block of a file has no end, as while the file is being written. */
+    public static boolean isCutOff(byte[] file) {
+        String text = text(file);
+        return !END.matcher(text).find(Math.max(0, text.lastIndexOf("-----BEGIN ")));
     }
 
     /** @param damaged receives the first error for each type */

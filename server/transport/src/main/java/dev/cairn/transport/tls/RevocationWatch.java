@@ -1,8 +1,14 @@
 package dev.cairn.transport.tls;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.crypto.Authorities;
+import dev.cairn.crypto.PemBlock;
 import dev.cairn.crypto.Revocations;
+import dev.cairn.crypto.tls.Certificates;
 import dev.cairn.crypto.tls.ReloadedFiles;
+import dev.cairn.crypto.tls.TlsException;
+import dev.cairn.crypto.tls.TlsFile;
+import dev.cairn.crypto.tls.TlsPath;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -14,6 +20,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -28,32 +35,68 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes the open connections whose certificates a revocation list comes to name. Nothing else is checked again: a
- * certificate that has expired, or whose CA has been replaced, usually has a successor, and its holder must not be
+ * Closes the open connections whose certificates a revocation list comes to name, or whose CA has been removed from the
+ * bundle. Expiry is not checked again: an expired certificate usually has a successor, and its holder must not be
  * interrupted.
  *
- * <p>Thread-safe. It holds one entry for each open connection. While there are any, it looks at the file once a second,
- * with at most one task in the queue of an executor that may block.
+ * <p>A bundle that is being written in place lacks some of its CAs. So a bundle counts only if it does not end within a
+ * certificate, and has stayed the same for {@link #SETTLING_CHECKS} further checks.
+ *
+ * <p>Thread-safe. It holds one entry for each open connection. While there are any, it looks at the files once a
+ * second, with at most one task in the queue of an executor that may block.
  */
 final class RevocationWatch {
     private static final Logger LOG = LoggerFactory.getLogger(RevocationWatch.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
+    private static final int SETTLING_CHECKS = 3;
 
-    private final ReloadedFiles<Revocations> file;
-    private final Map<ChannelHandlerContext, X509Certificate[]> connections = new ConcurrentHashMap<>();
+    /** One content of the CA file. Its count is confined to the check. */
+    private static final class Bundle {
+        final Authorities authorities;
+        final boolean cutOff;
+        int checks;
+
+        Bundle(TlsFile file) throws TlsException {
+            authorities = Certificates.authorities(file);
+            cutOff = PemBlock.isCutOff(file.content());
+        }
+    }
+
+    /** An open connection, and the files with which it was last compared. Those are confined to the check. */
+    private static final class Watched {
+        final ChannelHandlerContext tls;
+        final X509Certificate[] chain;
+        final boolean dialled;
+        Revocations list = Revocations.none();
+        Bundle bundle;
+
+        Watched(ChannelHandlerContext tls, X509Certificate[] chain, boolean dialled, Bundle bundle) {
+            this.tls = tls;
+            this.chain = chain;
+            this.dialled = dialled;
+            this.bundle = bundle;
+        }
+    }
+
+    private final ReloadedFiles<Revocations> lists;
+
+    /** Loaded on its own, so that an unusable key does not delay the removal of a CA. */
+    private final ReloadedFiles<Bundle> bundles;
+
+    /** While the file has this first content, all handshakes have used it, and no signature is verified again. */
+    private final Bundle first;
+
+    private final Map<ChannelHandlerContext, Watched> connections = new ConcurrentHashMap<>();
     private final AtomicBoolean queued = new AtomicBoolean();
-    private final AtomicBoolean hasNewConnection = new AtomicBoolean();
     private final Object lock = new Object();
 
     @GuardedBy("lock")
     private @Nullable Future<?> timer;
 
-    /** The list with which the connections were last compared. */
-    private volatile Revocations applied;
-
-    RevocationWatch(ReloadedFiles<Revocations> file) {
-        this.file = file;
-        this.applied = file.current();
+    RevocationWatch(ReloadedFiles<Revocations> lists, TlsPath bundle) throws TlsException {
+        this.lists = lists;
+        bundles = new ReloadedFiles<>(List.of(bundle), files -> new Bundle(files.get(bundle)));
+        first = bundles.current();
     }
 
     /** Returns a context whose connections are watched from the end of their handshakes. */
@@ -85,17 +128,17 @@ final class RevocationWatch {
             // The connection has been closed already.
             return;
         }
+        SSLEngine engine = ((SslHandler) tls.handler()).engine();
         X509Certificate[] chain;
         try {
-            Certificate[] sent =
-                    ((SslHandler) tls.handler()).engine().getSession().getPeerCertificates();
+            Certificate[] sent = engine.getSession().getPeerCertificates();
             chain = Arrays.copyOf(sent, sent.length, X509Certificate[].class);
         } catch (SSLPeerUnverifiedException e) {
             tls.close();
             return;
         }
         synchronized (lock) {
-            connections.put(tls, chain);
+            connections.put(tls, new Watched(tls, chain, engine.getUseClientMode(), first));
             if (timer == null || timer.isDone()) {
                 long nanos = INTERVAL.toNanos();
                 timer = channel.eventLoop()
@@ -103,8 +146,6 @@ final class RevocationWatch {
             }
         }
         channel.closeFuture().addListener(closed -> remove(tls));
-        // The list may have changed since the handshake. Only the file can tell, so the next check does it.
-        hasNewConnection.set(true);
     }
 
     private void remove(ChannelHandlerContext tls) {
@@ -130,30 +171,55 @@ final class RevocationWatch {
 
     private void check() {
         try {
-            Revocations current = file.current();
-            if (hasNewConnection.getAndSet(false) || current != applied) {
-                applied = current;
-                connections.forEach((tls, chain) -> closeIfRevoked(tls, chain, current));
+            // Taken before the files are read, so that no connection is judged by older files than its handshake.
+            List<Watched> open = List.copyOf(connections.values());
+            Revocations list = lists.current();
+            Bundle bundle = bundles.current();
+            boolean settled = !bundle.cutOff && bundle.checks == SETTLING_CHECKS;
+            bundle.checks = Math.min(bundle.checks + 1, SETTLING_CHECKS);
+            for (Watched connection : open) {
+                closeIfRevoked(connection, list);
+                if (settled) {
+                    closeIfUntrusted(connection, bundle);
+                }
             }
         } finally {
             queued.set(false);
         }
     }
 
-    private static void closeIfRevoked(ChannelHandlerContext tls, X509Certificate[] chain, Revocations list) {
-        try {
-            list.check(chain);
-        } catch (CertificateException e) {
-            LOG.atWarn()
-                    .setMessage("closed connection with a revoked certificate")
-                    .addKeyValue(
-                            "remote-addr",
-                            String.valueOf(tls.channel().remoteAddress()).replaceFirst("^/", ""))
-                    .addKeyValue("subject", chain[0].getSubjectX500Principal().getName())
-                    .addKeyValue("error", e.getMessage())
-                    .log();
-            // Closed from below the TLS handler, so that no handler sends what it holds or waits for calls to end.
-            tls.close();
+    private static void closeIfRevoked(Watched connection, Revocations list) {
+        if (connection.list != list) {
+            connection.list = list;
+            try {
+                list.check(connection.chain);
+            } catch (CertificateException e) {
+                close(connection, "closed connection with a revoked certificate", String.valueOf(e.getMessage()));
+            }
         }
+    }
+
+    private static void closeIfUntrusted(Watched connection, Bundle bundle) {
+        if (connection.bundle != bundle) {
+            connection.bundle = bundle;
+            if (!bundle.authorities.trustsAtAnyTime(connection.chain, connection.dialled)) {
+                String issuer = connection.chain[0].getIssuerX500Principal().getName();
+                close(connection, "closed connection whose CA is no longer trusted", "no trusted path for " + issuer);
+            }
+        }
+    }
+
+    private static void close(Watched connection, String message, String error) {
+        LOG.atWarn()
+                .setMessage(message)
+                .addKeyValue(
+                        "remote-addr",
+                        String.valueOf(connection.tls.channel().remoteAddress()).replaceFirst("^/", ""))
+                .addKeyValue(
+                        "subject", connection.chain[0].getSubjectX500Principal().getName())
+                .addKeyValue("error", error)
+                .log();
+        // Closed from below the TLS handler, so that no handler sends what it holds or waits for calls to end.
+        connection.tls.close();
     }
 }

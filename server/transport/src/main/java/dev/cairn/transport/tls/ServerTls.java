@@ -2,7 +2,6 @@ package dev.cairn.transport.tls;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.crypto.AllowedNames;
-import dev.cairn.crypto.Authorities;
 import dev.cairn.crypto.CertificateVerifier;
 import dev.cairn.crypto.ProcessTls;
 import dev.cairn.crypto.Revocations;
@@ -110,7 +109,7 @@ public final class ServerTls {
     private final ReloadedFiles<Loaded> loaded;
     private final ReloadedFiles<Revocations> revocations;
 
-    /** Null without a revocation list. */
+    /** Null if clients need no certificates. */
     private final @Nullable RevocationWatch watch;
 
     /** @throws TlsException what is wrong, and with which file */
@@ -124,13 +123,13 @@ public final class ServerTls {
                 files -> crl == null || !settings.clientCertificates()
                         ? Revocations.none()
                         : Certificates.revocations(files.get(crl)));
-        this.watch = crl == null || !settings.clientCertificates() ? null : new RevocationWatch(revocations);
+        this.watch = settings.clientCertificates() ? new RevocationWatch(revocations, settings.bundle()) : null;
     }
 
     /**
-     * Closes an accepted connection if its certificate is revoked later. Called on its event loop.
+     * Closes an accepted connection if its certificate is revoked later, or its CA is removed. Called on its event loop.
      *
-     * @param blocking looks at the revocation list
+     * @param blocking looks at the files
      */
     public void closeWhenRevoked(Channel channel, Executor blocking) {
         if (watch != null) {
@@ -138,7 +137,7 @@ public final class ServerTls {
         }
     }
 
-    /** Returns a context for outgoing connections that are closed if the certificate of their server is revoked. */
+    /** Returns a context for outgoing connections that are closed likewise, by their server's certificate. */
     SslContext closingWhenRevoked(SslContext dialling) {
         return watch == null ? dialling : watch.watching(dialling);
     }
@@ -212,9 +211,8 @@ public final class ServerTls {
         TlsIdentity identity = TlsIdentity.of(files.get(settings.certificate()), files.get(settings.key()));
         CertificateVerifier verifier = null;
         if (settings.clientCertificates()) {
-            TlsPath bundle = settings.trustedCa();
             verifier = CertificateVerifier.ofClients(
-                    bundle == null ? Authorities.ofSystem() : Certificates.authorities(files.get(bundle)),
+                    Certificates.authorities(files.get(settings.bundle())),
                     new AllowedNames(settings.hostNames(), settings.commonNames()));
         }
         try {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The TLS settings of a listener. Each file is stored with the option that names it. Immutable.
  *
- * @param trustedCa null for the authorities that the runtime trusts
+ * @param trustedCa null only if clients need no certificates
  * @param crl null for no revocations
  * @param hostNames names of which a client certificate must contain one; empty for any
  * @param commonNames common names of which a client certificate must have one; empty for any
@@ -31,6 +31,11 @@ record TlsSettings(
         commonNames = List.copyOf(commonNames);
         cipherSuites = List.copyOf(cipherSuites);
         protocols = List.copyOf(protocols);
+    }
+
+    /** The CA bundle of a listener that requires certificates. A configuration without one has been refused. */
+    TlsPath bundle() {
+        return Objects.requireNonNull(trustedCa, "trustedCa");
     }
 
     /** The configured files but the revocation list. */

@@ -24,6 +24,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -39,8 +40,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: a revocation closes the open connections of its certificate, and no others. Method: connections to the ports
- * for clients, metrics and peers stay open while the files are replaced.
+ * Goal: a revocation, or the removal of a CA, closes the open connections that it concerns, and no others. Method:
+ * connections to the ports for clients, metrics and peers stay open while the files are replaced.
  */
 @Timeout(120)
 class RevokedConnectionsTest {
@@ -150,6 +151,27 @@ class RevokedConnectionsTest {
             assertThat(socket.getInputStream().readAllBytes()).isEmpty();
         }
         for (Socket socket : others) {
+            assertServed(socket);
+        }
+    }
+
+    @Test
+    void shouldCloseOnlyTheConnectionsOfARemovedAuthority() throws Exception {
+        Authority next = new Authority("next");
+        Files.writeString(directory.resolve("ca"), authority.pem() + next.pem());
+        List<Socket> former = connect(authority.client("former"));
+        List<Socket> kept = connect(next.client("kept"));
+        authority.writeRevocations(directory.resolve("dialling.crl"));
+        Channel dialled = dial(PeerTls.of(config("dialling", next.issue("other", "127.0.0.1"))))
+                .get();
+
+        next.write(directory.resolve("ca"));
+
+        for (Socket socket : former) {
+            assertThat(socket.getInputStream().readAllBytes()).isEmpty();
+        }
+        assertThat(dialled.closeFuture().await(LIMIT.toMillis())).isTrue();
+        for (Socket socket : kept) {
             assertServed(socket);
         }
     }
