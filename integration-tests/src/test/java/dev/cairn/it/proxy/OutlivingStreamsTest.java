@@ -49,12 +49,7 @@ class OutlivingStreamsTest {
 
     private record Plan(String tokens, Duration ttl, List<String> routes, List<Loss> losses) {}
 
-    private record Seen(Loss loss, String route, String call, List<String> responses) {
-        /** The proxy sends each renewal as a new call, which needs a valid token. */
-        boolean isProxiedRenewal() {
-            return route.equals(GRPC_PROXY) && call.startsWith("keep-alive");
-        }
-    }
+    private record Seen(Loss loss, String route, String call, List<String> responses) {}
 
     @AfterEach
     void stop() {
@@ -97,8 +92,6 @@ class OutlivingStreamsTest {
                 assertThat(first).containsAnyOf(EtcdError.INVALID_AUTH_TOKEN.message(), EtcdError.LOGIN_ENDED_TEXT);
             } else if (seen.call().equals("keep-alive")) {
                 assertThat(first).as("a lease without keys needs no permission").isEqualTo("TTL 600");
-            } else if (plan.tokens().equals("jwt") && seen.isProxiedRenewal()) {
-                assertThat(first).contains(EtcdError.AUTH_OLD_REVISION.message());
             } else {
                 assertThat(first).contains(EtcdError.PERMISSION_DENIED.message());
             }
@@ -116,7 +109,7 @@ class OutlivingStreamsTest {
                 case "snapshot" -> "end: OK";
                 // As in etcd, it reports at its end that users or roles have changed.
                 case "range stream" -> seen.loss() == Loss.LOGIN ? EtcdError.AUTH_OLD_REVISION.message() : "end: OK";
-                default -> seen.isProxiedRenewal() ? "TTL 600|invalid auth token|auth store is old" : "TTL 600";
+                default -> "TTL 600";
             };
             assertThat(seen.responses().toString()).containsPattern(expected);
         });

@@ -119,7 +119,7 @@ public final class GrpcProxy implements AutoCloseable {
         services.add(new KvProxy(kv, metrics.proxy, memory.account(MemoryUse.CACHE)).bindService());
         WatchHub watches = new WatchHub(members.of(Traffic.WATCHES), loop, namespace, metrics.proxy, memory);
         services.add(new WatchProxy(watches, kv, leader).bindService());
-        services.add(new LeaseProxy(channel, renewals, leader, namespace).bindService());
+        services.add(new LeaseProxy(channel, renewals, leader, namespace).bind(members.of(Traffic.RENEWALS)));
         services.add(PassThroughService.of(
                 ClusterGrpc.getServiceDescriptor(),
                 channel,

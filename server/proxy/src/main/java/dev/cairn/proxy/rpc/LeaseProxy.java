@@ -15,8 +15,11 @@ import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.grpc.Channel;
 import io.grpc.Context;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -25,8 +28,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lease service: calls are forwarded to the members; renewals of the same lease by several clients are combined.
- * Thread-safe.
+ * The lease service: calls are forwarded to the members. Renewals of the same lease by several clients without a token
+ * are combined. A stream of renewals with a token is forwarded as one stream, because a member lets only an open stream
+ * outlive its token. Thread-safe.
  */
 final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
     private final LeaseGrpc.LeaseStub members;
@@ -40,6 +44,23 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
         this.renewals = renewals;
         this.leader = leader;
         this.namespace = namespace;
+    }
+
+    /** @param forRenewals carries the streams of renewals that have a token */
+    ServerServiceDefinition bind(Channel forRenewals) {
+        var keepAlive = LeaseGrpc.getLeaseKeepAliveMethod();
+        var forwarded = PassThroughService.handler(keepAlive, forRenewals);
+        ServerCallHandler<LeaseKeepAliveRequest, LeaseKeepAliveResponse> combined =
+                ServerCalls.asyncBidiStreamingCall(this::leaseKeepAlive);
+        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(LeaseGrpc.getServiceDescriptor());
+        bindService().getMethods().stream()
+                .filter(method -> !method.getMethodDescriptor().equals(keepAlive))
+                .forEach(service::addMethod);
+        return service.addMethod(
+                        keepAlive,
+                        (call, headers) ->
+                                (Caller.current().token().isEmpty() ? combined : forwarded).startCall(call, headers))
+                .build();
     }
 
     /**

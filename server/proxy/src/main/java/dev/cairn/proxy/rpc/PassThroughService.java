@@ -60,31 +60,32 @@ final class PassThroughService {
                 .build();
     }
 
-    private static ServerCallHandler<byte[], byte[]> handler(MethodDescriptor<byte[], byte[]> method, Channel channel) {
+    /** Forwards each call of a method as one call to a member. */
+    static <Q, A> ServerCallHandler<Q, A> handler(MethodDescriptor<Q, A> method, Channel channel) {
         return (client, headers) -> {
-            ClientCall<byte[], byte[]> member = channel.newCall(method, CallOptions.DEFAULT);
-            ToClient responses = new ToClient(client, member);
+            ClientCall<Q, A> member = channel.newCall(method, CallOptions.DEFAULT);
+            ToClient<Q, A> responses = new ToClient<>(client, member);
             member.start(responses, new Metadata());
             client.request(1);
             member.request(1);
-            return new ToMember(client, member, responses);
+            return new ToMember<>(client, member, responses);
         };
     }
 
     /** Confined to the event loop of the client's connection. */
-    private static final class ToMember extends ServerCall.Listener<byte[]> {
-        private final ServerCall<byte[], byte[]> client;
-        private final ClientCall<byte[], byte[]> member;
-        private final ToClient responses;
+    private static final class ToMember<Q, A> extends ServerCall.Listener<Q> {
+        private final ServerCall<Q, A> client;
+        private final ClientCall<Q, A> member;
+        private final ToClient<Q, A> responses;
 
-        ToMember(ServerCall<byte[], byte[]> client, ClientCall<byte[], byte[]> member, ToClient responses) {
+        ToMember(ServerCall<Q, A> client, ClientCall<Q, A> member, ToClient<Q, A> responses) {
             this.client = client;
             this.member = member;
             this.responses = responses;
         }
 
         @Override
-        public void onMessage(byte[] message) {
+        public void onMessage(Q message) {
             member.sendMessage(message);
             responses.wantRequest();
         }
@@ -109,9 +110,9 @@ final class PassThroughService {
     }
 
     /** Runs on the event loop of the member's connection. The client's event loop also uses its guarded flags. */
-    private static final class ToClient extends ClientCall.Listener<byte[]> {
-        private final ServerCall<byte[], byte[]> client;
-        private final ClientCall<byte[], byte[]> member;
+    private static final class ToClient<Q, A> extends ClientCall.Listener<A> {
+        private final ServerCall<Q, A> client;
+        private final ClientCall<Q, A> member;
 
         @GuardedBy("this")
         private boolean wantsRequest;
@@ -122,13 +123,13 @@ final class PassThroughService {
         private volatile boolean cancelled;
         private boolean headersSent;
 
-        ToClient(ServerCall<byte[], byte[]> client, ClientCall<byte[], byte[]> member) {
+        ToClient(ServerCall<Q, A> client, ClientCall<Q, A> member) {
             this.client = client;
             this.member = member;
         }
 
         @Override
-        public void onMessage(byte[] message) {
+        public void onMessage(A message) {
             if (cancelled) {
                 return;
             }

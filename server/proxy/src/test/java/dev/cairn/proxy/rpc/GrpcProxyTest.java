@@ -548,6 +548,29 @@ class GrpcProxyTest {
         assertThatThrownBy(stream::read).hasMessageContaining("PERMISSION_DENIED");
     }
 
+    /** A member lets a stream outlive its token, but refuses a new stream with that token. */
+    @Test
+    void shouldRenewForALoginOnOneStreamToTheMember() throws Exception {
+        start(false);
+        Metadata login = new Metadata();
+        login.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "alice");
+        var stream = LeaseGrpc.newBlockingV2Stub(connection())
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(login))
+                .leaseKeepAlive();
+        Map<Long, StreamObserver<LeaseKeepAliveResponse>> renewals = member().renewals;
+        for (long id : new long[] {1, 2}) {
+            stream.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+            await().until(() -> renewals.containsKey(id));
+            assertThat(renewals.get(id)).isSameAs(renewals.get(1L));
+            Objects.requireNonNull(renewals.get(id))
+                    .onNext(LeaseKeepAliveResponse.newBuilder().setID(id).build());
+            assertThat(stream.read().getID()).isEqualTo(id);
+        }
+
+        Objects.requireNonNull(renewals.get(1L)).onError(Status.UNAUTHENTICATED.asRuntimeException());
+        assertThatThrownBy(stream::read).hasMessageContaining("UNAUTHENTICATED");
+    }
+
     @Test
     void shouldCountTheCallsToMembersWithThoseOfItsClients() throws Exception {
         start(false);
