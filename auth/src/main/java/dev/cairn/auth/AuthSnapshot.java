@@ -90,13 +90,16 @@ public final class AuthSnapshot {
 
     /**
      * Whether the user of a login has been deleted since, or may have got another password. A login at a revision that
-     * this snapshot has not reached is not revoked: it comes from a member that is ahead.
+     * this snapshot {@link #isBehind} cannot be judged, and does not count as revoked.
      */
     public boolean hasRevoked(AuthInfo login) {
         Long since = passwordRevisions.get(login.username());
-        return since == null
-                ? Long.compareUnsigned(login.revision(), revision) <= 0
-                : Long.compareUnsigned(login.revision(), since) < 0;
+        return since == null ? !isBehind(login) : Long.compareUnsigned(login.revision(), since) < 0;
+    }
+
+    /** Whether the login was made at a later revision: on a member that is ahead, or before a restore. */
+    public boolean isBehind(AuthInfo login) {
+        return Long.compareUnsigned(login.revision(), revision) > 0;
     }
 
     /** Whether permissions are checked. */
@@ -208,8 +211,7 @@ public final class AuthSnapshot {
     }
 
     /** Why the caller is refused an operation that requires role root; null if it is permitted. */
-    @Nullable
-    AuthError refusalUnlessRoot(AuthInfo who) {
+    public @Nullable AuthError refusalUnlessRoot(AuthInfo who) {
         if (!enabled) {
             return null;
         }
@@ -222,10 +224,19 @@ public final class AuthSnapshot {
         return hasRole(who.username(), ROOT) ? null : AuthError.PERMISSION_DENIED;
     }
 
-    /** Why the caller is refused an operation that requires an authenticated user; null if it is permitted. */
+    /** Why the caller is refused an operation that requires a name, which need not be a user's; null if it has one. */
+    @Nullable
+    AuthError refusalUnlessNamed(AuthInfo who) {
+        return enabled && who.username().isEmpty() ? AuthError.USER_EMPTY : null;
+    }
+
+    /** Why the caller is refused an operation that requires an existing user; null if it is permitted. */
     @Nullable
     AuthError refusalUnlessAuthenticated(AuthInfo who) {
-        return enabled && who.username().isEmpty() ? AuthError.USER_EMPTY : null;
+        if (!enabled || users.containsKey(who.username())) {
+            return null;
+        }
+        return who.username().isEmpty() ? AuthError.USER_EMPTY : AuthError.PERMISSION_DENIED;
     }
 
     @Nullable

@@ -39,12 +39,12 @@ public enum Operation {
     MEMBER_ADD("etcdserverpb.Cluster/MemberAdd", Rule.ADMIN, Rule.OPEN),
     MEMBER_REMOVE("etcdserverpb.Cluster/MemberRemove", Rule.ADMIN, Rule.OPEN),
     MEMBER_UPDATE("etcdserverpb.Cluster/MemberUpdate", Rule.ADMIN, Rule.OPEN),
-    MEMBER_LIST("etcdserverpb.Cluster/MemberList", Rule.AUTHENTICATED, Rule.OPEN),
+    MEMBER_LIST("etcdserverpb.Cluster/MemberList", Rule.NAMED, Rule.OPEN),
     MEMBER_PROMOTE("etcdserverpb.Cluster/MemberPromote", Rule.ADMIN, Rule.OPEN),
 
     // Maintenance
     ALARM("etcdserverpb.Maintenance/Alarm", Rule.ALARM, Rule.OPEN),
-    STATUS("etcdserverpb.Maintenance/Status", Rule.AUTHENTICATED, Rule.OPEN),
+    STATUS("etcdserverpb.Maintenance/Status", Rule.NAMED, Rule.OPEN),
     DEFRAGMENT("etcdserverpb.Maintenance/Defragment", Rule.ADMIN, Rule.OPEN),
     HASH("etcdserverpb.Maintenance/Hash", Rule.ADMIN, Rule.OPEN),
     HASH_KV("etcdserverpb.Maintenance/HashKV", Rule.ADMIN, Rule.OPEN),
@@ -79,7 +79,7 @@ public enum Operation {
     QUOTA_LIST("cairnpb.Admin/QuotaList", Rule.AUTHENTICATED, Rule.OPEN),
     QUOTA_SET("cairnpb.Admin/QuotaSet", Rule.ADMIN, Rule.OPEN),
     AUDIT_TAIL("cairnpb.Admin/AuditTail", Rule.ADMIN, Rule.OPEN),
-    IDENTITY("cairnpb.Admin/Identity", Rule.AUTHENTICATED, Rule.OPEN),
+    IDENTITY("cairnpb.Admin/Identity", Rule.NAMED, Rule.OPEN),
     OVERVIEW("cairnpb.Admin/Overview", Rule.AUTHENTICATED, Rule.OPEN),
     /** Open, because a login needs a quorum. The response has more detail for those who may call the next two. */
     DIAGNOSE("cairnpb.Admin/Diagnose", Rule.OPEN, Rule.OPEN),
@@ -97,7 +97,12 @@ public enum Operation {
     enum Rule {
         /** Not checked here. */
         OPEN,
-        /** Every authenticated user. */
+        /**
+         * Every user, and every certificate with a common name. Health checks, such as those of kubeadm, make these
+         * calls with a certificate for which no user exists.
+         */
+        NAMED,
+        /** Every user that exists. */
         AUTHENTICATED,
         /** Users with role root. */
         ADMIN,
@@ -105,7 +110,7 @@ public enum Operation {
         OWN_USER,
         /** Users with role root, and users that have the role named in the request. */
         OWN_ROLE,
-        /** Every authenticated user may list alarms; only users with role root may change them. */
+        /** Listing alarms is {@link #NAMED}; only users with role root may change them. */
         ALARM,
         /**
          * Users that may read or write, as the operation requires, the keys named in the request or attached to the
@@ -148,6 +153,22 @@ public enum Operation {
      */
     public boolean isCheckedOnArrival() {
         return onServe != Rule.OPEN && onServe != Rule.KEYS;
+    }
+
+    /**
+     * Whether only root may make this change, and no member checks that when it is applied. It needs a quorum anyway,
+     * so the member that serves it catches up before its check.
+     */
+    public boolean changesCluster() {
+        return switch (this) {
+            case COMPACT, MEMBER_ADD, MEMBER_REMOVE, MEMBER_UPDATE, MEMBER_PROMOTE, ALARM, DOWNGRADE, QUOTA_SET -> true;
+            default -> false;
+        };
+    }
+
+    /** Whether this is an entry of the Auth service that only root may propose. */
+    public boolean administersUsers() {
+        return onApply == Rule.ADMIN;
     }
 
     /** The operation of a gRPC method, given its full name, service/method; null for a method of another API. */

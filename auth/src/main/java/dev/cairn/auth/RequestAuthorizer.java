@@ -110,6 +110,7 @@ public final class RequestAuthorizer {
         }
         return switch (rule) {
             case OPEN -> null;
+            case NAMED -> snapshot.refusalUnlessNamed(who);
             case AUTHENTICATED -> snapshot.refusalUnlessAuthenticated(who);
             case ADMIN -> snapshot.refusalUnlessRoot(who);
             case OWN_USER -> {
@@ -125,7 +126,7 @@ public final class RequestAuthorizer {
             }
             case ALARM ->
                 ((AlarmRequest) request).getAction() == AlarmRequest.AlarmAction.GET
-                        ? snapshot.refusalUnlessAuthenticated(who)
+                        ? snapshot.refusalUnlessNamed(who)
                         : snapshot.refusalUnlessRoot(who);
             case KEYS -> keys(snapshot, who, request);
         };

@@ -18,6 +18,7 @@ import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
@@ -380,6 +381,31 @@ class RequestAuthorizerTest {
         assertThat(serve("alice", Operation.LEASE_LEASES, all)).isNull();
         leases.clear();
         assertThat(serve("", Operation.LEASE_LEASES, all)).isEqualTo(AuthError.USER_EMPTY);
+    }
+
+    /** etcd permits all of these calls to any certificate. */
+    @Test
+    void shouldPermitOnlyHealthChecksToACertificateWithoutAUser() throws AuthException {
+        Map<Operation, Message> calls = Map.of(
+                Operation.LEASE_GRANT, LeaseGrantRequest.getDefaultInstance(),
+                Operation.LEASE_REVOKE, LeaseRevokeRequest.getDefaultInstance(),
+                Operation.LEASE_KEEP_ALIVE, LeaseKeepAliveRequest.getDefaultInstance(),
+                Operation.LEASE_TIME_TO_LIVE, LeaseTimeToLiveRequest.getDefaultInstance(),
+                Operation.LEASE_LEASES, LeaseLeasesRequest.getDefaultInstance(),
+                Operation.EVENTS, AlarmRequest.getDefaultInstance());
+        leases.clear();
+        calls.forEach((operation, request) ->
+                assertThat(serve("bob", operation, request)).as("%s", operation).isNull());
+
+        store.deleteUser(AuthUserDeleteRequest.newBuilder().setName("bob").build());
+
+        calls.forEach((operation, request) ->
+                assertThat(serve("bob", operation, request)).as("%s", operation).isEqualTo(DENIED));
+        for (Operation operation : List.of(Operation.MEMBER_LIST, Operation.STATUS, Operation.ALARM)) {
+            assertThat(serve("kube-etcd-healthcheck-client", operation, AlarmRequest.getDefaultInstance()))
+                    .as("%s", operation)
+                    .isNull();
+        }
     }
 
     @Test

@@ -20,6 +20,8 @@ import dev.cairn.client.Txn;
 import dev.cairn.client.TxnResult;
 import dev.cairn.client.Watch;
 import dev.cairn.client.WatchOption;
+import dev.cairn.proto.etcdserverpb.AuthGrpc;
+import dev.cairn.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -210,6 +212,26 @@ class ClientTest {
         root.put("k", "logged in again");
         assertThat(watch.take().get(0).current().orElseThrow().value()).isEqualTo("logged in");
         assertThat(watch.take().get(0).current().orElseThrow().value()).isEqualTo("logged in again");
+    }
+
+    @Test
+    void shouldEndAWatchWhenThePasswordChanges() throws Exception {
+        try (TestClient admin = new TestClient(etcd.member(0))) {
+            admin.enableAuthAndLogIn();
+            EtcdClient root = client.as("root", "secret");
+            Watch<List<Event>> watch = root.watch(KeyRange.key("k"));
+            root.put("k", "permitted");
+            assertThat(watch.take()).hasSize(1);
+
+            AuthGrpc.newBlockingStub(admin.channel())
+                    .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
+                            .setName("root")
+                            .setPassword("other")
+                            .build());
+            client.as("root", "other").put("k", "hidden");
+
+            assertFails(Reason.DENIED, watch::take);
+        }
     }
 
     @Test

@@ -53,7 +53,7 @@ final class ServerResources {
         this.host = host;
         threads = new MemberThreads(host.loops(), alone, host.onFailure());
         pools = new WorkerPools(threads.owner, new QueueMetrics(metrics.cairn), memory);
-        credentials = Credentials.open(config, host, this::isBesideEtcd);
+        credentials = Credentials.open(config, host, this::isBesideEtcd, this::founding);
         peers = new PeerLinks(config, host.loops(), peerTls, host.routes(), metrics, () -> removed.complete(null));
         var lookups = new BootstrapServices(peers.queries(), new SystemNames(), host.loops(), peerTls::expectName);
         files = new MemberFiles(config, memory, metrics, host, pools, lookups);
@@ -63,6 +63,10 @@ final class ServerResources {
 
     private boolean isBesideEtcd() {
         return peers.hasEtcdMember();
+    }
+
+    private long founding() {
+        return peers.directories().founding();
     }
 
     /** The member's identity, log and store. */

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.auth.AuthInfo;
+import dev.cairn.auth.token.JwtAlgorithm;
+import dev.cairn.auth.token.JwtTokens;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AuthDisableRequest;
@@ -14,6 +17,7 @@ import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleDeleteRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleRevokePermissionRequest;
+import dev.cairn.proto.etcdserverpb.AuthStatusRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserDeleteRequest;
@@ -49,15 +53,19 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -490,6 +498,44 @@ class LostAccessTest {
         }
     }
 
+    private long authRevision() {
+        return auth().authStatus(AuthStatusRequest.getDefaultInstance()).getAuthRevision();
+    }
+
+    private void listUsers(String token) {
+        AuthGrpc.newBlockingStub(member.with(token)).userList(AuthUserListRequest.getDefaultInstance());
+    }
+
+    /** A new data directory with the users from before the changes stands for a restore. */
+    @Test
+    void shouldRefuseTheSignedTokensOfAnotherHistoryAlsoWhenItsRevisionIsReached() throws Exception {
+        start("jwt");
+        deleteUser("bob");
+        auth().userChangePassword(passwordChange("root", "lost"));
+        String lost = member.login("root", "lost");
+        member.close();
+        Files.move(directory.resolve("data"), directory.resolve("former"));
+        enabled = false;
+        start("jwt");
+
+        for (String role : new String[] {"first", "second", "third"}) {
+            assertThatThrownBy(() -> listUsers(lost)).hasMessageContaining(INVALID);
+            auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(role).build());
+        }
+        assertThatThrownBy(() -> listUsers(lost)).hasMessageContaining(INVALID);
+    }
+
+    /** etcd and programs with the key sign only the user, the revision and the expiry. */
+    @Test
+    void shouldAcceptTheTokensOfOtherSignersUnlessTheirRevisionIsYetToCome() throws Exception {
+        start("jwt");
+        JwtTokens signer = JwtTokens.ofSecret(JwtAlgorithm.HS256, Files.readAllBytes(directory.resolve("key")), 600);
+        long now = Instant.now().getEpochSecond();
+        listUsers(signer.assign(new AuthInfo("root", authRevision()), now));
+        String ahead = signer.assign(new AuthInfo("root", authRevision() + 1), now);
+        assertThatThrownBy(() -> listUsers(ahead)).hasMessageContaining(INVALID);
+    }
+
     private HttpRequest.Builder request(String target) {
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + member.clientPort() + target));
     }
@@ -516,6 +562,32 @@ class LostAccessTest {
         deleteUser("alice");
         put("a", "secret");
         assertThat(watch.next()).contains(EtcdError.LOGIN_ENDED_TEXT);
+    }
+
+    @Test
+    void shouldEndAWatchOnAWebSocket() throws Exception {
+        start("simple");
+        StringBuffer received = new StringBuffer();
+        WebSocket.Listener listener = new WebSocket.Listener() {
+            @Override
+            public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence text, boolean last) {
+                received.append(text);
+                socket.request(1);
+                return null;
+            }
+        };
+        WebSocket socket = http.newWebSocketBuilder()
+                .header("Cookie", "token=" + member.login("alice", PASSWORD))
+                .buildAsync(URI.create("ws://127.0.0.1:" + member.clientPort() + "/v3/watch"), listener)
+                .get();
+        socket.sendText("{\"create_request\":{\"key\":\"YQ==\"}}", true).get();
+        await().atMost(LIMIT).until(() -> watchers() == 1 && received.indexOf("created") >= 0);
+
+        deleteUser("alice");
+        put("a", "secret");
+
+        await().atMost(LIMIT).until(socket::isInputClosed);
+        assertThat(received).contains(EtcdError.LOGIN_ENDED_TEXT).doesNotContain("events");
     }
 
     @Test

@@ -23,6 +23,8 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +35,16 @@ import org.slf4j.LoggerFactory;
  * Authenticates and authorizes calls. Thread-safe; never blocks. With authentication off, every caller is
  * {@link AuthInfo#NONE} and may do everything, at the cost of one volatile read.
  *
- * <p>The outcome usually comes at once on the calling thread. In two cases it comes later, on the executor of the
- * credentials. First, a token may have been created by an entry that this member has yet to apply; the call then waits
- * until the member has caught up, and fails with INVALID_AUTH_TOKEN if the token is still unknown. Second, a check that
- * depends on the keys attached to a lease waits until they are known after a start.
+ * <p>The outcome usually comes at once on the calling thread. In three cases it comes later, on the executor of the
+ * credentials:
+ *
+ * <ul>
+ *   <li>A token may stem from an entry that this member has yet to apply. The call waits until the member has caught
+ *       up, and fails with INVALID_AUTH_TOKEN if that entry is still missing.
+ *   <li>A change that only root may make waits until the member has caught up, so that a member that lags does not
+ *       propose it by former passwords and roles.
+ *   <li>A check that depends on the keys attached to a lease waits until they are known after a start.
+ * </ul>
  *
  * <p>A token of any kind is refused once its user has been deleted or has got another password. A stream that goes on
  * after its check needs a {@link Grant}.
@@ -100,10 +108,12 @@ public final class Access {
         // Read before the token is looked up, because tokens are assigned before the applied index is published.
         long appliedIndex = status.appliedIndex();
         AuthInfo who = identityOf(caller, now, caller.isLasting());
-        if (who != null) {
+        if (who != null && !now.isBehind(who)) {
             then.complete(who);
+        } else if (who != null) {
+            awaitToken(caller, token, () -> !store.snapshot().isBehind(who), then);
         } else if (tokens.indexOf(token) > appliedIndex) {
-            awaitToken(caller, token, then);
+            awaitToken(caller, token, () -> tokens.indexOf(token) <= status.appliedIndex(), then);
         } else {
             refuse(token, then);
         }
@@ -182,7 +192,44 @@ public final class Access {
      * {@link #identify} does.
      */
     public void check(Operation operation, Message request, Credentials caller, Completion<AuthInfo> then) {
-        authorize(caller, who -> authorizer.onServe(store.snapshot(), who, operation, request), then);
+        Function<AuthInfo, @Nullable AuthError> authorization =
+                who -> authorizer.onServe(store.snapshot(), who, operation, request);
+        if (isOn() && operation.changesCluster()) {
+            catchUpAndAuthorize(caller, authorization, then);
+        } else {
+            authorize(caller, authorization, then);
+        }
+    }
+
+    /** Like {@link #check}, for role root, by all changes of users that any member has acknowledged. */
+    public void checkRoot(Credentials caller, Completion<AuthInfo> then) {
+        catchUpAndAuthorize(caller, who -> store.snapshot().refusalUnlessRoot(who), then);
+    }
+
+    private void catchUpAndAuthorize(
+            Credentials caller, Function<AuthInfo, @Nullable AuthError> authorization, Completion<AuthInfo> then) {
+        Consumer<@Nullable EtcdError> decide = error -> {
+            if (error == null) {
+                authorize(caller, authorization, then);
+            } else if (error == EtcdError.LEADER_CHANGED && !then.isAbandoned()) {
+                catchUpAndAuthorize(caller, authorization, then);
+            } else {
+                then.fail(error);
+            }
+        };
+        catchUp(caller, decide, then);
+    }
+
+    /** @param decide runs on the caller's executor after a linearizable read, with its error; null for none */
+    private void catchUp(Credentials caller, Consumer<@Nullable EtcdError> decide, Completion<AuthInfo> then) {
+        Consumer<@Nullable EtcdError> handOver = error -> {
+            try {
+                caller.executor().execute(() -> decide.accept(error));
+            } catch (RejectedExecutionException e) {
+                then.fail(EtcdError.STOPPED);
+            }
+        };
+        reads.await(Completion.of(index -> handOver.accept(null), handOver::accept));
     }
 
     /** Whether a caller that has been identified may read all keys of the range. */
@@ -235,20 +282,22 @@ public final class Access {
      * A token is issued after its entry is committed, so a linearizable read decides whether it is valid. Waiting for
      * the entry itself would hold the tokens of the cluster before a restore until the timeout. A client with a shorter
      * deadline would then never learn that it must log in again.
+     *
+     * @param reached whether this member has applied the entry from which the token stems
      */
-    private void awaitToken(Credentials caller, String token, Completion<AuthInfo> then) {
-        Consumer<@Nullable EtcdError> decide = error -> caller.executor().execute(() -> {
+    private void awaitToken(Credentials caller, String token, BooleanSupplier reached, Completion<AuthInfo> then) {
+        Consumer<@Nullable EtcdError> decide = error -> {
             if (then.isAbandoned()) {
                 then.fail(EtcdError.REQUEST_CANCELED);
-            } else if (error == EtcdError.LEADER_CHANGED || tokens.indexOf(token) <= status.appliedIndex()) {
+            } else if (error == EtcdError.LEADER_CHANGED || reached.getAsBoolean()) {
                 identify(caller, then);
             } else if (error == EtcdError.TOO_MANY_REQUESTS) {
                 then.fail(error);
             } else {
                 refuse(token, then);
             }
-        });
-        reads.await(Completion.of(index -> decide.accept(null), decide::accept));
+        };
+        catchUp(caller, decide, then);
     }
 
     private static void refuse(String token, Completion<AuthInfo> then) {

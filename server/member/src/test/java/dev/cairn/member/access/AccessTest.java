@@ -10,6 +10,8 @@ import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.Operation;
 import dev.cairn.auth.RequestAuthorizer;
+import dev.cairn.auth.token.JwtAlgorithm;
+import dev.cairn.auth.token.JwtTokens;
 import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.FakeStatus;
@@ -18,7 +20,9 @@ import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
+import dev.cairn.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import java.io.ByteArrayInputStream;
@@ -28,6 +32,7 @@ import java.security.SecureRandom;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,6 +91,10 @@ class AccessTest {
     private final Access access = access(true);
 
     private Access access(boolean namedByCertificate) {
+        return access(tokens, namedByCertificate);
+    }
+
+    private Access access(TokenProvider provider, boolean namedByCertificate) {
         LeaseKeys keys = new LeaseKeys() {
             @Override
             public @Nullable List<ByteString> attachedKeys(long lease) {
@@ -98,7 +107,7 @@ class AccessTest {
             }
         };
         AttachedKeys known = (executor, then) -> keyWaits.add(then);
-        return new Access(users, tokens, new RequestAuthorizer(keys), status, reads::add, known, namedByCertificate);
+        return new Access(users, provider, new RequestAuthorizer(keys), status, reads::add, known, namedByCertificate);
     }
 
     @BeforeEach
@@ -182,6 +191,42 @@ class AccessTest {
     void shouldRejectTokenAfterTheTimeout() {
         identify(access, "abcdefghijklmnop.999999999999", null);
         reads.remove().fail(EtcdError.TIMEOUT);
+        runEventLoop();
+        assertThat(outcomes).containsExactly(EtcdError.INVALID_AUTH_TOKEN);
+    }
+
+    @Test
+    void shouldAcceptASignedTokenOfAMemberThatIsAheadAfterCatchingUp() throws AuthException {
+        JwtTokens signer = JwtTokens.ofSecret(JwtAlgorithm.HS256, new byte[32], TTL_SECONDS);
+        AuthInfo login = new AuthInfo("bob", users.snapshot().revision() + 1);
+        identify(
+                access(new JwtTokenProvider(signer, () -> 0, () -> 1), false),
+                signer.assign(login, Instant.now().getEpochSecond()),
+                null);
+        assertThat(outcomes).isEmpty();
+        users.addUser(AuthUserAddRequest.newBuilder().setName("bob").build());
+        tables.applied(2, 1);
+        catchUp(2);
+        runEventLoop();
+        assertThat(outcomes).containsExactly(login);
+    }
+
+    @Test
+    void shouldCheckAChangeOfTheClusterByTheUsersAfterCatchingUp() throws AuthException {
+        String root = tokens.assign(tokens.draw(), 1, "root", System.nanoTime());
+        status.appliedIndex = 1;
+        check(Operation.SNAPSHOT, CompactionRequest.getDefaultInstance(), root);
+        assertThat(outcomes).as("a snapshot needs no quorum").containsExactly(identity("root"));
+        outcomes.clear();
+
+        check(Operation.COMPACT, CompactionRequest.getDefaultInstance(), root);
+        assertThat(outcomes).isEmpty();
+        reads.remove().fail(EtcdError.LEADER_CHANGED);
+        runEventLoop();
+        users.changePassword(
+                AuthUserChangePasswordRequest.newBuilder().setName("root").build());
+        tables.applied(2, 1);
+        catchUp(2);
         runEventLoop();
         assertThat(outcomes).containsExactly(EtcdError.INVALID_AUTH_TOKEN);
     }

@@ -67,6 +67,11 @@ final class UserChanges {
     }
 
     private void plan(Requester who, Planner planner, CompletableFuture<HttpResponse> response) {
+        // The password was checked before this member had caught up.
+        if (who.kind() == Requester.Kind.USER && store.snapshot().hasRevoked(who.identity())) {
+            response.complete(Replies.noCredentials());
+            return;
+        }
         try {
             Plan plan = planner.plan(view());
             next(who, plan.changes().iterator(), plan.response(), response);
