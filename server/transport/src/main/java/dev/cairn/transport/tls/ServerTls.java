@@ -127,7 +127,7 @@ public final class ServerTls {
     }
 
     /**
-     * Closes an accepted connection if its certificate is revoked later, or its CA is removed. Called on its event loop.
+     * Closes an accepted connection once its certificate is revoked or its CA is removed. Called on its event loop.
      *
      * @param blocking looks at the files
      */
