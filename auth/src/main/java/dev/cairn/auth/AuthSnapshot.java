@@ -107,6 +107,12 @@ public final class AuthSnapshot {
         return enabled;
     }
 
+    /** Whether permissions are checked, and some user lacks the role root. */
+    public boolean hasRestrictedUser() {
+        return enabled
+                && users.values().stream().anyMatch(user -> !user.getRolesList().contains(ROOT));
+    }
+
     /** The auth revision: starts at 1 and grows by one with each change of users, roles or permissions. */
     public long revision() {
         return revision;

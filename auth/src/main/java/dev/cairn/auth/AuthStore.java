@@ -70,11 +70,6 @@ public final class AuthStore {
         this.tokens = tokens;
     }
 
-    /** Whether authentication is enabled according to these tables. */
-    public static boolean isEnabled(Tables tables) {
-        return ON.equals(tables.get(Table.AUTH, ENABLED_KEY));
-    }
-
     /** The current users, roles and permissions. Thread-safe. */
     public AuthSnapshot snapshot() {
         return snapshot;
@@ -104,7 +99,7 @@ public final class AuthStore {
         if (revision != null && revision.size() != Long.BYTES) {
             throw new IllegalStateException("auth table: authRevision has " + revision.size() + " bytes, expected 8");
         }
-        boolean enabled = isEnabled(tables);
+        boolean enabled = ON.equals(tables.get(Table.AUTH, ENABLED_KEY));
         // The revision is written by the first change; before that it is 1.
         long loaded = revision == null ? 1 : revision.asReadOnlyByteBuffer().getLong();
         invalidateTokens(enabled, users);

@@ -138,6 +138,10 @@ final class PeerHeaders {
         host.reportServer(from, quotas == QuotaSupport.NONE && headers.contains(HttpHeaderNames.USER_AGENT));
     }
 
+    static void reportRelease(long from, HttpHeaders headers, RaftHost host) {
+        host.reportRelease(from, headers.get(VERSION, ABSENT_VERSION));
+    }
+
     private static QuotaSupport quotaSupport(HttpHeaders headers) {
         return switch (headers.get(QUOTAS, "")) {
             case "" -> QuotaSupport.NONE;

@@ -40,6 +40,9 @@ public interface RaftHost {
     /** A member of this cluster has begun a request, which shows whether it runs etcd or Cairn. */
     default void reportServer(long id, boolean isEtcd) {}
 
+    /** A peer has named its release, such as {@code 3.5.9}, before the messages of a stream or a request. */
+    default void reportRelease(long id, String release) {}
+
     /** The IDs of the data directories that the local member knows, for its peers; null if it has none. */
     default @Nullable String directoryIds() {
         return null;

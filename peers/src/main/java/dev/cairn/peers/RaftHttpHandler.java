@@ -221,6 +221,9 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             return;
         }
         PeerHeaders.reportSender(from, headers, host);
+        if (transport.peer(from) != null) {
+            PeerHeaders.reportRelease(from, headers, host);
+        }
         registerRemote(from, headers);
         body = path.equals(PIPELINE)
                 ? new PipelineBody(ctx)

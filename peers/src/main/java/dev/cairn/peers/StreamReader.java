@@ -261,6 +261,7 @@ final class StreamReader {
             if (code != 200) {
                 return;
             }
+            PeerHeaders.reportRelease(link.peer(), response.headers(), link.host());
             link.host().inherit(response.headers().get(PeerHeaders.SUPERSEDES, ""));
             accumulator = new ReceiveBuffer(ctx.alloc());
             lost = false;

@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import dev.cairn.auth.AuthStore;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.MemberLimits;
 import dev.cairn.member.apply.ApplyLoop;
@@ -146,7 +147,7 @@ final class SimEnvironment implements MemberEnvironment {
     }
 
     @Override
-    public Peers connect(Cluster members, RaftInbox messages, HistoryGuard history) {
+    public Peers connect(Cluster members, RaftInbox messages, HistoryGuard history, AuthStore users) {
         return new SimPeers(world, machine, process, messages, new SimReports(world, process, chance.split()));
     }
 

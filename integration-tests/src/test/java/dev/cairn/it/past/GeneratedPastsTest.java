@@ -69,6 +69,10 @@ class GeneratedPastsTest {
         Past past = new Past(random);
         try (OldCluster cluster = new OldCluster(directory, past.founder(), random)) {
             etcd.execute(() -> past.live(cluster));
+            if (cluster.release() == Release.V35_EARLY && cluster.nodes().size() > 1) {
+                // Members of that release move one at a time only if all users have this role.
+                cluster.writes().grantRootToAll();
+            }
             Move.removeFormerMembers(cluster);
             Move move = new Move(cluster);
             move.memberByMember(() -> Move.Ending.values()[random.nextInt(Move.Ending.values().length)]);

@@ -39,12 +39,40 @@ class KnownPastsTest {
             cluster.writes().user();
             cluster.writes().keys(5);
             cluster.restore(cluster.saveSnapshot(), Release.V34, Release.V35_EARLY, 3, true);
+            Move.assertRefused(cluster, cluster.nodes().get(0), "runs etcd 3.5.9");
+            cluster.writes().grantRootToAll();
 
             new Move(cluster).memberByMember(() -> Ending.LAGGING);
 
             assertThat(cluster.nodes().get(0).process.log())
                     .contains(
-                            "the database lists the former member", "receiving database snapshot", "3.5.30 or 3.6.11");
+                            "the database lists the former member", "receiving database snapshot");
+        }
+    }
+
+    @Test
+    @MostlyWaits
+    @Tag("long")
+    @Tag("mixes")
+    void shouldIgnoreLaxPeersFromTheFirstRestrictedUserUntilTheyHaveMoved() {
+        try (OldCluster cluster = cluster(Release.V35_EARLY)) {
+            cluster.found(3);
+            List<Node> etcd = cluster.nodes().subList(0, 2);
+            Node moved = cluster.nodes().get(2);
+            Move.awaitSavedMembers(cluster, moved, cluster.awaitEqualMembers());
+            moved.process.terminate(Calls.LIMIT);
+            moved.process.withProgram(Release.CAIRN.server()).start();
+
+            cluster.writes().user();
+            Calls.eventually(() -> assertThat(moved.process.log()).contains("ignoring a member whose release"));
+            Calls.eventually(() -> assertThat(moved.process.page("/metrics")).contains("\netcd_server_has_leader 0"));
+            cluster.writes().keys(5);
+            Content content = Content.of(cluster.endpoint());
+
+            etcd.forEach(node -> node.process.terminate(Calls.LIMIT));
+            etcd.forEach(node -> node.process.withProgram(Release.CAIRN.server()));
+            cluster.start(etcd);
+            assertThat(Content.of(moved.process)).isEqualTo(content);
         }
     }
 

@@ -13,6 +13,7 @@ import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.cairn.proto.etcdserverpb.AuthUserListRequest;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -100,6 +101,21 @@ record Writes(ServerProcess member, Random random) {
                 .setPerm(permission)
                 .build()));
         auth(auth -> auth.authEnable(AuthEnableRequest.getDefaultInstance()));
+    }
+
+    /** Gives every user the role root. */
+    void grantRootToAll() {
+        List<String> users = Calls.call(
+                member,
+                channel -> AuthGrpc.newBlockingStub(channel)
+                        .userList(AuthUserListRequest.getDefaultInstance())
+                        .getUsersList());
+        for (String user : users) {
+            auth(auth -> auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
+                    .setUser(user)
+                    .setRole(Calls.ROOT)
+                    .build()));
+        }
     }
 
     private void auth(Function<AuthGrpc.AuthBlockingStub, ?> change) {

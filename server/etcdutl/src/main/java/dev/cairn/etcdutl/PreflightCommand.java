@@ -66,9 +66,15 @@ final class PreflightCommand implements Callable<Integer>, CobraSyntax.ForeignFl
         config.notices().stream()
                 .filter(notice -> notice.severity() == Notice.Severity.WARN)
                 .forEach(notice -> findings.fact(NoticeText.of(notice)));
-        Logs.quietly(() -> checkKeyFiles(config, findings));
+        Logs.quietly(() -> {
+            checkKeyFiles(config, findings);
+            checkDirectory(config, findings, out);
+        });
+    }
+
+    private static void checkDirectory(ServerConfig config, PrintedFindings findings, PrintWriter out) {
         try {
-            EtcdDirectory etcd = TakeOverCheck.run(config, findings);
+            EtcdDirectory etcd = TakeOverCheck.run(config, new DialledPeers(config), findings);
             findings.close();
             print(etcd, out);
         } catch (IOException | StartException e) {

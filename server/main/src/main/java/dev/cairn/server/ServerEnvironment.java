@@ -1,5 +1,7 @@
 package dev.cairn.server;
 
+import dev.cairn.cluster.peer.PermissionFence;
+import dev.cairn.auth.AuthStore;
 import dev.cairn.backup.schedule.Timelines;
 import dev.cairn.cluster.peer.PeerHashClient;
 import dev.cairn.cluster.peer.SnapshotExchange;
@@ -119,7 +121,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
     }
 
     @Override
-    public Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history) {
+    public Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history, AuthStore users) {
         RecoveredState state = resources.state();
         var outgoing = new OutgoingSnapshots(state.identity(), state.store(), storeWork(), inbox::snapshotLost);
         return resources.peers.connect(
@@ -127,6 +129,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
                 inbox,
                 new SnapshotExchange(outgoing, receivedStores()),
                 state.store().quotas(),
+                new PermissionFence(() -> users.snapshot().hasRestrictedUser()),
                 new DirectoryGuard(
                         resources.config,
                         resources.files.directoryIds,

@@ -92,7 +92,7 @@ public final class MemberCore {
         AuthStore users = new AuthStore(state.store(), tokens.users());
         users.restore();
 
-        replication = new Replication(config, state, appliedIndex::get, meter, environment);
+        replication = new Replication(config, state, users, appliedIndex::get, meter, environment);
         leases = new Leases(config, state.store(), users, replication, meter, environment);
         access =
                 new AccessControl(config, users, tokens, leases.lessor(), replication, memory.account(MemoryUse.USERS));

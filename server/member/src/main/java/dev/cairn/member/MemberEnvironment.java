@@ -1,6 +1,7 @@
 package dev.cairn.member;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.auth.AuthStore;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
@@ -89,7 +90,7 @@ public interface MemberEnvironment extends Replacements.Host {
      * Creates the connections to the other members. Called once. The guard must get a report of each Cairn member
      * before any of its messages.
      */
-    Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history);
+    Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history, AuthStore users);
 
     /** Queries the versions of the other members. */
     VersionMonitor.MemberVersions versions();

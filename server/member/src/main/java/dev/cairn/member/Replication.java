@@ -1,5 +1,6 @@
 package dev.cairn.member;
 
+import dev.cairn.auth.AuthStore;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Proposer;
@@ -61,6 +62,7 @@ public final class Replication {
     Replication(
             ServerConfig config,
             RecoveredState state,
+            AuthStore users,
             LongSupplier appliedIndex,
             MemberMeter meter,
             MemberEnvironment environment) {
@@ -79,7 +81,7 @@ public final class Replication {
                 clock,
                 environment::wakeHouse);
         inbox = new RaftInbox(limits, environment::wakeRaft, environment::runRaft, history::incoming);
-        peers = environment.connect(cluster, inbox, history);
+        peers = environment.connect(cluster, inbox, history, users);
         logReader = new LogReader(state.wal().entries(), environment::wakeLogReader, environment::wakeRaft);
         loggedEntries =
                 new LoggedEntries(state.raftStorage(), logReader, config.snapshotCatchupEntries(), limits, clock);

@@ -127,7 +127,7 @@ public final class Bootstrap {
             } else if (repair.step() == RepairRecord.Step.FOUNDING) {
                 result = found(config, directory, recovery, repairFiles, repair);
             } else if (directory.hasLog()) {
-                result = restart(config, directory, recovery, repair);
+                result = restart(config, directory, recovery, repair, services);
             } else {
                 result = begin(config, directory, recovery, services);
             }
@@ -221,7 +221,12 @@ public final class Bootstrap {
                 .log();
     }
 
-    private static Result restart(ServerConfig config, DataDirectory directory, Recovery recovery, RepairRecord record)
+    private static Result restart(
+            ServerConfig config,
+            DataDirectory directory,
+            Recovery recovery,
+            RepairRecord record,
+            BootstrapServices services)
             throws IOException, StartException {
         if (config.discovery().isPresent() || config.discoveryUrl().isPresent()) {
             LOG.atWarn()
@@ -229,7 +234,7 @@ public final class Bootstrap {
                     .addKeyValue("wal-dir", directory.wal())
                     .log();
         }
-        RecoveredState state = recovery.restart();
+        RecoveredState state = recovery.restart(member -> services.peers().releaseOf(member));
         return new Result(state, directory, record.membersOf(state.identity()));
     }
 

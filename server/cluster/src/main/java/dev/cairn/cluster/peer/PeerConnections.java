@@ -48,6 +48,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     private final AppendTraffic traffic;
     private final HeartbeatWatch heartbeats;
     private final QuotaFence fence;
+    private final PermissionFence permissions;
     private final DirectoryGuard directories;
     private final HistoryGuard history;
     private final PeerTransport transport;
@@ -72,11 +73,13 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             AppendTraffic traffic,
             HeartbeatWatch heartbeats,
             QuotaFence fence,
+            PermissionFence permissions,
             DirectoryGuard directories,
             HistoryGuard history,
             Runnable onRemoved) {
         this.history = history;
         this.fence = fence;
+        this.permissions = permissions;
         this.directories = directories;
         this.cluster = cluster;
         this.inbox = inbox;
@@ -153,7 +156,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         traffic.sending(all, now);
         List<Message> plain = new ArrayList<>(all.size());
         for (Message wanted : all) {
-            Message message = fence.outgoing(wanted);
+            Message message = permissions.excludes(wanted.to()) ? null : fence.outgoing(wanted);
             if (message == null) {
                 if (wanted.type() == MessageType.SNAP) {
                     inbox.snapshotLost(wanted.to());
@@ -240,6 +243,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             traffic.received(message, System.nanoTime());
             // A learner's transport passes on the messages of removed members; see isRemoved.
             return !fence.excludes(message.from())
+                    && !permissions.excludes(message.from())
                     && !cluster.view().removed().contains(message.from())
                     && inbox.deliver(message);
         }
@@ -256,6 +260,11 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             } else {
                 etcdMembers.remove(id);
             }
+        }
+
+        @Override
+        public void reportRelease(long id, String release) {
+            permissions.report(id, release);
         }
 
         @Override

@@ -164,6 +164,7 @@ public final class PeerLinks implements AutoCloseable {
             RaftInbox inbox,
             SnapshotExchange snapshots,
             PrefixQuotas quotas,
+            PermissionFence permissions,
             DirectoryGuard directories,
             HistoryGuard history) {
         long self = cluster.localId();
@@ -185,6 +186,7 @@ public final class PeerLinks implements AutoCloseable {
                 traffic,
                 new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal),
                 new QuotaFence(cluster, quotas),
+                permissions,
                 directories,
                 history,
                 onRemoved);

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +29,9 @@ public final class PeerQueries {
     private static final Logger LOG = LoggerFactory.getLogger(PeerQueries.class);
     private static final String MEMBERS = "/members";
     private static final String CLUSTER_ID = "x-etcd-cluster-id";
+
+    /** Enough for the first request of a JVM. Members that are taken over together wait this long for each other. */
+    private static final Duration RELEASE_LIMIT = Duration.ofSeconds(4);
 
     /** A cluster as one of its members reports it. */
     public record RemoteCluster(long clusterId, List<Member> members) {
@@ -98,6 +102,12 @@ public final class PeerQueries {
     /** Like {@link #versions}, but does not block. Completes with null when none of the URLs responds. */
     public CompletableFuture<@Nullable Versions> versionsLater(Member member, Duration limit) {
         return versionsLater(member, 0, limit);
+    }
+
+    /** The release that a member runs; empty when none of its URLs responds. Does not block. */
+    public CompletableFuture<Optional<String>> releaseOf(Member member) {
+        return versionsLater(member, RELEASE_LIMIT)
+                .thenApply(versions -> Optional.ofNullable(versions).map(Versions::server));
     }
 
     private CompletableFuture<@Nullable Versions> versionsLater(Member member, int at, Duration limit) {

@@ -8,6 +8,7 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.directory.EtcdDirectory;
+import dev.cairn.storage.recovery.PeerReleases;
 import dev.cairn.storage.recovery.StartRules;
 import dev.cairn.wal.WalDirectory;
 import java.io.IOException;
@@ -31,13 +32,14 @@ public final class TakeOverCheck {
      *
      * @throws StartException when the directory holds no member of etcd that can be described
      */
-    public static EtcdDirectory run(ServerConfig config, Findings findings) throws IOException, StartException {
+    public static EtcdDirectory run(ServerConfig config, PeerReleases peers, Findings findings)
+            throws IOException, StartException {
         Path snap = config.memberDir().resolve("snap");
         checkLayout(config, snap);
         boolean inUse = WalDirectory.isInUse(config.walDir());
         EtcdDirectory etcd = read(config.walDir(), snap, inUse ? ATTEMPTS_WHILE_IN_USE : 1);
         try {
-            new StartRules(config).checkTakeOver(etcd).forEach(findings::fact);
+            new StartRules(config).checkTakeOver(etcd, peers).forEach(findings::fact);
             etcd.membership()
                     .corrections()
                     .forEach(correction -> findings.fact(correction + "; the move corrects that"));

@@ -32,7 +32,7 @@ import java.util.Optional;
  * @param database the file to import
  * @param applied the last log entry that this file includes
  * @param unapplied the {@link ClusterEntries} after that entry
- * @param authenticates whether authentication is enabled
+ * @param hasRestrictedUser whether authentication is enabled, and a user lacks the role root
  * @param anyV2Key one of the keys of the v2 API in the newest snapshot
  * @param hasV2Writes whether the log has writes of the v2 API after that snapshot
  */
@@ -42,7 +42,7 @@ public record EtcdDirectory(
         AppliedState applied,
         EtcdMembership membership,
         List<Entry> unapplied,
-        boolean authenticates,
+        boolean hasRestrictedUser,
         Optional<String> anyV2Key,
         boolean hasV2Writes) {
     private static final ServerVersion OLDEST_PEER = new ServerVersion(3, 5);
@@ -103,7 +103,7 @@ public record EtcdDirectory(
                 new AppliedState(applied, scan.appliedTerm, ByteString.EMPTY),
                 membership,
                 scan.cluster.after(applied),
-                stored.authenticates(),
+                stored.hasRestrictedUser(),
                 V2Store.read(snapshot.data()).anyKey(),
                 scan.hasV2Writes);
     }

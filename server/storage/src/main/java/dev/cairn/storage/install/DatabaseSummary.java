@@ -3,6 +3,7 @@ package dev.cairn.storage.install;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.UserTokens;
 import dev.cairn.bbolt.BoltBucket;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.gotext.GoErrors;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param term the term of that entry; 0 in a file of etcd 3.4 or older
  * @param storageVersion empty in a file of etcd 3.5 or older
  * @param cluster the cluster according to the buckets, which {@link EtcdMembership} corrects
- * @param authenticates whether authentication is enabled
+ * @param hasRestrictedUser whether authentication is enabled, and a user lacks the role root
  * @param isEmpty whether the database has no key and includes no log entry
  */
 public record DatabaseSummary(
@@ -30,7 +31,7 @@ public record DatabaseSummary(
         long term,
         String storageVersion,
         Cluster.View cluster,
-        boolean authenticates,
+        boolean hasRestrictedUser,
         boolean isEmpty) {
     private static final int ATTEMPTS_MAX = 20;
 
@@ -62,8 +63,18 @@ public record DatabaseSummary(
                 number(value(meta, "term")),
                 new String(value(meta, "storageVersion"), US_ASCII),
                 cluster(database, tables),
-                AuthStore.isEnabled(tables),
+                hasRestrictedUser(database, tables),
                 index == 0 && (keys == null || !keys.cursor().next()));
+    }
+
+    private static boolean hasRestrictedUser(Path database, DatabaseTables tables) throws IOException {
+        try {
+            AuthStore users = new AuthStore(tables, UserTokens.STATELESS);
+            users.restore();
+            return users.snapshot().hasRestrictedUser();
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw new IOException("invalid database " + database + ": " + e.getMessage(), e);
+        }
     }
 
     private static Cluster.View cluster(Path database, DatabaseTables tables) throws IOException {

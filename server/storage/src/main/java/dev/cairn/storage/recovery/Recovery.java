@@ -159,12 +159,18 @@ public final class Recovery {
         }
     }
 
+    /** Like {@link #restart(PeerReleases)}, for a directory that etcd has not written. */
+    public RecoveredState restart() throws IOException, StartException {
+        return restart(PeerReleases.SILENT);
+    }
+
     /**
      * Recovers a member that has a log, however its last process ended.
      *
+     * @param peers asked only before a take-over
      * @throws StartException when log and store do not belong together, or the member may not run
      */
-    public RecoveredState restart() throws IOException, StartException {
+    public RecoveredState restart(PeerReleases peers) throws IOException, StartException {
         SupersededException.checkNotRecorded(wal);
         boolean forces = force.isDue();
         if (!forces && config.forceNewCluster()) {
@@ -191,7 +197,7 @@ public final class Recovery {
         if (stores.belongsToEtcd()) {
             stores.checkNotInUse(start);
             EtcdDirectory etcd = EtcdDirectory.read(wal, paths.snap());
-            new StartRules(config).checkTakeOver(etcd).forEach(LOG::warn);
+            new StartRules(config).checkTakeOver(etcd, peers).forEach(LOG::warn);
             stores.takeOver(etcd.database(), etcd.applied(), etcd.membership());
         }
         MvccStore store = stores.open(storeOptions, start);

@@ -8,6 +8,7 @@ import dev.cairn.member.identity.ForceMarker;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.version.LaxReleases;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.storage.directory.EtcdDirectory;
 import dev.cairn.storage.directory.ForceNewCluster;
@@ -15,6 +16,8 @@ import dev.cairn.storage.install.EtcdMembership;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Decides whether a member may run with its flags. Changes no files. Immutable. */
 public record StartRules(ServerConfig config) {
@@ -42,7 +45,7 @@ public record StartRules(ServerConfig config) {
      *
      * @return what the operator should know about the move
      */
-    public List<String> checkTakeOver(EtcdDirectory etcd) throws StartException {
+    public List<String> checkTakeOver(EtcdDirectory etcd, PeerReleases peers) throws StartException {
         Cluster.View cluster = etcd.membership().cluster();
         check(etcd.identity(), cluster);
         // The entries of etcd do not name its limit on learners, so this member must not have a lower one.
@@ -72,11 +75,35 @@ public record StartRules(ServerConfig config) {
             }
             notes.add("the keys of etcd's v2 store do not move");
         }
-        // No file names the patch release of etcd, so this cannot be a refusal.
-        if (etcd.authenticates() && !ServerVersion.current().toString().equals(cluster.version())) {
-            notes.add(
-                    "authentication is enabled, so etcd must be at least 3.5.30 or 3.6.11: earlier releases apply some"
-                            + " transactions that Cairn denies; see docs/operate/migration.md#with-authentication");
+        if (etcd.hasRestrictedUser() && !ServerVersion.current().toString().equals(cluster.version())) {
+            notes.addAll(checkReleases(cluster, etcd.identity().memberId(), peers));
+        }
+        return notes;
+    }
+
+    /**
+     * No file names the patch release of etcd, so the peers are asked. A silent peer is no obstacle, or a cluster could
+     * not move while it is stopped. The running member ignores it if it returns with a lax release.
+     *
+     * @return a note for each silent peer
+     */
+    private static List<String> checkReleases(Cluster.View cluster, long self, PeerReleases peers)
+            throws StartException {
+        List<Member> others =
+                cluster.members().stream().filter(member -> member.id() != self).toList();
+        List<CompletableFuture<Optional<String>>> asked =
+                others.stream().map(peers::releaseOf).toList();
+        List<String> notes = new ArrayList<>();
+        for (int i = 0; i < others.size(); i++) {
+            String member = "member " + MemberIdentity.hex(others.get(i).id());
+            Optional<String> release = asked.get(i).join();
+            if (release.isEmpty()) {
+                notes.add(member + " does not answer; Cairn will ignore it while it runs etcd before 3.5.30 or 3.6.11");
+            } else if (LaxReleases.contains(release.get())) {
+                throw new StartException(member + " runs etcd " + release.get() + ", which applies transactions that"
+                        + " Cairn denies to users without the role root, so the members' data could differ; "
+                        + LaxReleases.REMEDY);
+            }
         }
         return notes;
     }
