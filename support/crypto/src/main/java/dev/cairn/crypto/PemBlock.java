@@ -23,14 +23,18 @@ import java.util.regex.Pattern;
  * @param type the label, such as {@code CERTIFICATE}
  * @param headers the lines before the content; empty in most files
  * @param line the line where the block begins, counted from 1
+ * @param inset whether its line begins with blanks, quotes or the name of a variable, so that Go does not see it
  */
-public record PemBlock(String type, String headers, byte[] content, int line) {
+public record PemBlock(String type, String headers, byte[] content, int line, boolean inset) {
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([^\n-]*)-----");
     private static final Pattern END = Pattern.compile("-----END [^\n-]*-----");
 
     /** What may stand before a block in its line: blanks, quotes, a byte order mark, or the name of a variable. */
     private static final Pattern LEAD =
             Pattern.compile("[\\s\"'\u00ef\u00bb\u00bf\ufeff]*|[\\s\"{]*[\\w.-]+\"?\\s*[=:][\\s\"']*");
+
+    /** Nobody sees a byte order mark, so it is never meant to retire a block. */
+    private static final Pattern PLAIN_LEAD = Pattern.compile("[\u00ef\u00bb\u00bf\ufeff]*");
 
     /** An error in a file, with its line. */
     public static final class MalformedPemException extends Exception {
@@ -91,6 +95,12 @@ public record PemBlock(String type, String headers, byte[] content, int line) {
                 // An operator retires a certificate like this, and etcd does not trust it.
                 continue;
             }
+            boolean followsBlock = afterBlock > 0 && lineStart == afterBlock;
+            boolean inset = !followsBlock
+                    && !PLAIN_LEAD
+                            .matcher(text)
+                            .region(lineStart, begin.start())
+                            .matches();
             int end = text.indexOf("-----", begin.end());
             String last = "-----END " + type + "-----";
             try {
@@ -99,7 +109,7 @@ public record PemBlock(String type, String headers, byte[] content, int line) {
                             "line " + line + ": the " + type + " that begins here does not end with \"" + last + "\"");
                 }
                 afterBlock = end + last.length();
-                blocks.add(block(type, text.substring(begin.end(), end), line));
+                blocks.add(block(type, text.substring(begin.end(), end), line, inset));
             } catch (MalformedPemException e) {
                 damaged.putIfAbsent(type, e);
             }
@@ -108,7 +118,7 @@ public record PemBlock(String type, String headers, byte[] content, int line) {
         return blocks;
     }
 
-    private static PemBlock block(String type, String body, int line) throws MalformedPemException {
+    private static PemBlock block(String type, String body, int line, boolean inset) throws MalformedPemException {
         // Headers end with the last line that has a colon, as base64 has none.
         int colon = body.lastIndexOf(':');
         int content = colon < 0 ? 0 : body.indexOf('\n', colon) + 1;
@@ -125,7 +135,7 @@ public record PemBlock(String type, String headers, byte[] content, int line) {
         }
         try {
             return new PemBlock(
-                    type, body.substring(0, content), Base64.getDecoder().decode(letters.toString()), line);
+                    type, body.substring(0, content), Base64.getDecoder().decode(letters.toString()), line, inset);
         } catch (IllegalArgumentException e) {
             throw new MalformedPemException("line " + line + ": the " + type + " that begins here is incomplete");
         }

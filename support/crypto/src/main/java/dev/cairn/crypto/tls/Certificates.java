@@ -21,7 +21,7 @@ public final class Certificates {
 
     /** Returns the certificates of the file in order, at least one. Blocks of other types are skipped. */
     public static List<ParsedCertificate> in(TlsFile file) throws TlsException {
-        return in(file, ParsedCertificate::new);
+        return in(file, file.blocks(), ParsedCertificate::new);
     }
 
     /**
@@ -29,7 +29,11 @@ public final class Certificates {
      * files often serve other Java libraries too. A flag's file is refused for them, as by etcd.
      */
     static List<X509Certificate> chain(TlsFile file) throws TlsException {
-        return in(file, der -> {
+        return chain(file, file.blocks());
+    }
+
+    private static List<X509Certificate> chain(TlsFile file, List<PemBlock> blocks) throws TlsException {
+        return in(file, blocks, der -> {
             try {
                 return new ParsedCertificate(der);
             } catch (CertificateException e) {
@@ -45,7 +49,8 @@ public final class Certificates {
     /** Only the certificates that Go can parse are trusted, and there must be one. */
     public static Authorities authorities(TlsFile bundle) throws TlsException {
         List<ParsedCertificate> trusted = new ArrayList<>();
-        for (X509Certificate certificate : chain(bundle)) {
+        List<PemBlock> blocks = withoutInset(bundle);
+        for (X509Certificate certificate : chain(bundle, blocks)) {
             try {
                 trusted.add(ParsedCertificate.of(certificate));
             } catch (CertificateException e) {
@@ -53,12 +58,29 @@ public final class Certificates {
             }
         }
         // Without any, the strict reading fails with the line and the reason.
-        return Authorities.of(trusted.isEmpty() ? in(bundle) : trusted);
+        return Authorities.of(trusted.isEmpty() ? in(bundle, blocks, ParsedCertificate::new) : trusted);
     }
 
-    private static <C> List<C> in(TlsFile file, Parser<C> parser) throws TlsException {
+    /**
+     * etcd does not trust an indented or quoted certificate, and an operator may have retired one like that. Only a
+     * bundle without a plain certificate, which etcd cannot use, shows that its form is an accident.
+     */
+    private static List<PemBlock> withoutInset(TlsFile bundle) throws TlsException {
+        List<PemBlock> all =
+                bundle.blocks().stream().filter(PemBlock::isCertificate).toList();
+        if (all.stream().allMatch(PemBlock::inset)) {
+            return all;
+        }
+        all.stream()
+                .filter(PemBlock::inset)
+                .forEach(block -> TlsLog.skippedBlock(
+                        bundle.source(), "line " + block.line() + ": the certificate is indented or quoted"));
+        return all.stream().filter(block -> !block.inset()).toList();
+    }
+
+    private static <C> List<C> in(TlsFile file, List<PemBlock> blocks, Parser<C> parser) throws TlsException {
         List<C> certificates = new ArrayList<>();
-        for (PemBlock block : file.blocks()) {
+        for (PemBlock block : blocks) {
             if (block.isCertificate()) {
                 try {
                     certificates.add(parser.parse(block.content()));

@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Integer;
@@ -54,6 +56,24 @@ class ApplicationTlsTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("cannot use " + bundle
                         + ": the certificate on line 1 is malformed (x509: negative serial number)");
+    }
+
+    @Test
+    void shouldTrustAnIndentedOrQuotedAuthorityOnlyIfNoneIsPlain() throws Exception {
+        Authority retired = new Authority("retired");
+        for (String inset : List.of(retired.pem().indent(2), '"' + retired.pem().strip() + "\"\n")) {
+            assertThatThrownBy(() -> check(inset + authority.pem(), retired)).isInstanceOf(CertificateException.class);
+            check(inset + authority.pem(), authority);
+            check(inset + authority.pem().indent(4), retired);
+        }
+        check("\ufeff" + retired.pem() + authority.pem(), retired);
+        check((authority.pem() + retired.pem()).replace('\n', ' '), retired);
+    }
+
+    private void check(String bundle, Authority issuer) throws Exception {
+        Path file = Files.writeString(directory.resolve("ca.pem"), bundle);
+        X509Certificate[] chain = {issuer.server("EC", "localhost").certificate()};
+        Certificates.authorities(TlsFile.read(TlsPath.of("cacert", file))).checkServer(chain);
     }
 
     private static void writeWithFixedStamp(Path file, Authority.Issued issued) throws IOException {
