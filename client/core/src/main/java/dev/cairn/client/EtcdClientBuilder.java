@@ -211,7 +211,7 @@ public final class EtcdClientBuilder {
     /**
      * Returns the client, which connects in the background. Close it when the application ends.
      *
-     * @throws IllegalArgumentException if an endpoint is invalid, or a TLS file cannot be used
+     * @throws IllegalArgumentException if an endpoint is invalid, a TLS file cannot be used, or no endpoint would use the TLS settings
      */
     public EtcdClient connect() {
         if (endpoints.isEmpty()) {
@@ -227,6 +227,11 @@ public final class EtcdClientBuilder {
                 .distinct()
                 .toList();
         if (hasTls) {
+            if (urls.stream().noneMatch(MemberUrl::secure)) {
+                throw new IllegalArgumentException(
+                        "no endpoint would use the TLS settings; begin the endpoints with https://, or remove the"
+                                + " settings");
+            }
             urls.stream()
                     .filter(url -> !url.secure())
                     .forEach(url -> LOG.warn("{} does not use the TLS settings; for TLS, begin it with https://", url));

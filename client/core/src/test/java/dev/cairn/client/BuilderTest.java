@@ -7,6 +7,7 @@ import dev.cairn.remote.MemberUrl;
 import dev.cairn.testing.tls.Authority;
 import java.nio.file.Path;
 import java.util.Map;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,6 +54,19 @@ class BuilderTest {
                         .connect())
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message);
+    }
+
+    @Test
+    void shouldRefuseTlsSettingsThatNoEndpointUses() throws Exception {
+        EtcdClientBuilder builder = EtcdClient.builder().sslContext(SSLContext.getDefault());
+
+        assertThatThrownBy(() -> builder.endpoints("http://127.0.0.1:1,http://127.0.0.1:2")
+                        .connect()
+                        .close())
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("https://");
+        builder.endpoints("http://127.0.0.1:1,https://127.0.0.1:2").connect().close();
+        builder.endpoints("127.0.0.1:1").connect().close();
     }
 
     @Test
