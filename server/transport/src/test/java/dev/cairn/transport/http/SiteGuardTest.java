@@ -106,6 +106,8 @@ class SiteGuardTest {
     @CsvSource({
         "a peer, ''",
         "curl, user-agent=curl/8.14.1",
+        "the v2 client of etcdkeeper, user-agent=Go-http-client/1.1",
+        "the proxy of etcd-browser, connection=keep-alive",
         "the kubelet, user-agent=kube-probe/1.34",
         "a hosted probe, user-agent=Mozilla/5.0+(compatible;+probe/2.0)",
         "Node's fetch, user-agent=node accept-language=* sec-fetch-mode=cors",
