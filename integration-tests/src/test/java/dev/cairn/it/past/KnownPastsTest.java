@@ -45,8 +45,7 @@ class KnownPastsTest {
             new Move(cluster).memberByMember(() -> Ending.LAGGING);
 
             assertThat(cluster.nodes().get(0).process.log())
-                    .contains(
-                            "the database lists the former member", "receiving database snapshot");
+                    .contains("the database lists the former member", "receiving database snapshot");
         }
     }
 
@@ -208,6 +207,48 @@ class KnownPastsTest {
 
             assertThat(Content.of(node.process)).isEqualTo(content);
             assertThat(node.process.logTail()).contains("v2 store do not move").doesNotContain("ignoring user input");
+        }
+    }
+
+    @Test
+    @MostlyWaits
+    @Tag("long")
+    @Tag("mixes")
+    void shouldLeaveOutV2KeysOfALeaderOnlyIfTheFlagSaysSo() throws InterruptedException {
+        try (OldCluster cluster = cluster(Release.V35_EARLY)) {
+            cluster.found(1);
+            ServerProcess etcd = cluster.endpoint();
+            etcd.kill();
+            cluster.start(cluster.nodes(), "--enable-v2");
+            Node node = cluster.addLearner();
+            Move.awaitSavedMembers(cluster, node, cluster.awaitEqualMembers());
+            node.process.terminate(Calls.LIMIT);
+            node.process.withProgram(Release.CAIRN.server()).start();
+
+            assertThat(Http.request(etcd, "PUT", etcd.clientUrl() + "/v2/keys/old?value=1", ""))
+                    .startsWith("201");
+            assertThat(node.process.awaitEnd(Calls.LIMIT)).isOne();
+            assertThat(node.process.log()).contains("writes a key to the v2 store of etcd 3.5");
+
+            // A new member gets the key in a snapshot.
+            cluster.remove(OldCluster.id(node));
+            cluster.restartFromSnapshot(cluster.voters());
+            cluster.propose(node.process.peerUrl(), true);
+            String[] flags = {
+                "--name=new",
+                "--initial-cluster-state=existing",
+                "--initial-cluster=m0=" + etcd.peerUrl() + ",new=" + node.process.peerUrl()
+            };
+            Thread waiting = node.process.withoutData().withFlags(flags).startInBackground(Calls.LIMIT);
+            Calls.eventually(() ->
+                    assertThat(node.process.log()).contains("the snapshot contains keys of the v2 API, such as /old,"));
+
+            node.process.kill();
+            waiting.join();
+            node.process
+                    .withFlags("--name=new", "--v2-deprecation=write-only-skip-check")
+                    .start();
+            assertThat(OldCluster.members(node.process)).hasSize(2);
         }
     }
 

@@ -261,7 +261,7 @@ final class Options {
             "v2-deprecation",
             "write-only",
             Section.CLUSTERING,
-            "With 'write-only-skip-check', a data directory of etcd 3.5 is taken over without its v2 keys."
+            "With 'write-only-skip-check', the keys in the v2 store of etcd 3.5 are left out, instead of stopping a move."
                     + " Other values are ignored.",
             "write-only",
             SKIP_V2_CHECK,

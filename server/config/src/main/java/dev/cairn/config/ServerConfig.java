@@ -371,7 +371,7 @@ public final class ServerConfig {
         return values.get(Options.DISCOVERY_SRV_NAME);
     }
 
-    /** Whether a data directory of etcd is taken over even if its v2 store has keys, which are then left out. */
+    /** Whether the keys of etcd's v2 store may be left out: of its data directory, its entries and its snapshots. */
     public boolean skipsV2Check() {
         return values.get(Options.V2_DEPRECATION).equals(Options.SKIP_V2_CHECK);
     }

@@ -1,9 +1,9 @@
 package dev.cairn.server;
 
-import dev.cairn.cluster.peer.PermissionFence;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.backup.schedule.Timelines;
 import dev.cairn.cluster.peer.PeerHashClient;
+import dev.cairn.cluster.peer.PermissionFence;
 import dev.cairn.cluster.peer.SnapshotExchange;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.MemberLimits;
@@ -127,7 +127,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
         return resources.peers.connect(
                 cluster,
                 inbox,
-                new SnapshotExchange(outgoing, receivedStores()),
+                new SnapshotExchange(outgoing, receivedStores(), resources.config.skipsV2Check()),
                 state.store().quotas(),
                 new PermissionFence(() -> users.snapshot().hasRestrictedUser()),
                 new DirectoryGuard(

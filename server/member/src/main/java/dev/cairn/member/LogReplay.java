@@ -73,6 +73,8 @@ public final class LogReplay {
                 (user, revocation) -> {},
                 new ApplyMeter(new Metrics().server, Duration.ofMinutes(1)),
                 0,
+                // A recovery keeps the old directory, and takes no v2 store from it.
+                true,
                 NanoClock.SYSTEM);
     }
 

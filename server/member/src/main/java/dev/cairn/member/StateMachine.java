@@ -121,6 +121,7 @@ public final class StateMachine {
                 environment::leaseEnded,
                 new ApplyMeter(meter.server(), config.warningApplyDuration()),
                 environment.limits().loops().responseBytesKept(),
+                config.skipsV2Check(),
                 environment.clock());
     }
 

@@ -351,7 +351,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
 
         @Override
         public SnapshotSink receiveSnapshot(Message message) throws IOException {
-            return snapshots.incoming().receive(message);
+            return snapshots.receive(message);
         }
 
         @Override

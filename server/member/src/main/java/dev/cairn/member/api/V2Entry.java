@@ -25,6 +25,11 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public record V2Entry(String method, String path, String value) {
+    /** What the operator can do about keys that only the members of etcd hold. */
+    public static final String REMEDY =
+            "stop the clients of the v2 API, copy their keys from a member of etcd, and start"
+                    + " Cairn with --v2-deprecation=write-only-skip-check; see docs/operate/migration.md#from-etcd-35";
+
     /** The tag of the ID. Other entries begin with their request or their header. */
     private static final byte FIRST_BYTE = 0x08;
 
@@ -62,6 +67,11 @@ public record V2Entry(String method, String path, String value) {
     /** Whether a client of the v2 API has changed a key. */
     public boolean writesKey() {
         return WRITES.contains(method) && path.startsWith("/1");
+    }
+
+    /** Like {@link #writesKey}, but not for a deletion, which holds nothing that could be lost. */
+    public boolean setsKey() {
+        return writesKey() && !method.equals("DELETE");
     }
 
     /** The request with the same effect on the cluster; null if there is none. */

@@ -80,6 +80,7 @@ public final class Applier {
     private final BiConsumer<String, Revocation> unclaimed;
     private final ApplyMeter meter;
     private final long keptBytesMax;
+    private final boolean dropsV2Keys;
     private final NanoClock clock;
 
     /**
@@ -88,6 +89,7 @@ public final class Applier {
      * @param unclaimed receives each revocation that no request of this member waits for, with its user
      * @param meter receives each request after it was applied
      * @param keptBytesMax how many bytes of key-values a response keeps in memory
+     * @param dropsV2Keys whether a key that etcd 3.5 writes to its v2 store is left out; otherwise its entry throws
      */
     public Applier(
             MvccStore store,
@@ -101,7 +103,9 @@ public final class Applier {
             BiConsumer<String, Revocation> unclaimed,
             ApplyMeter meter,
             long keptBytesMax,
+            boolean dropsV2Keys,
             NanoClock clock) {
+        this.dropsV2Keys = dropsV2Keys;
         this.keptBytesMax = keptBytesMax;
         this.clock = clock;
         this.store = store;
@@ -157,7 +161,12 @@ public final class Applier {
         InternalRaftRequest request = entry.asV3();
         if (request != null) {
             cluster.carryOut(request);
-        } else if (entry.writesKey()) {
+        } else if (entry.setsKey()) {
+            if (!dropsV2Keys) {
+                // The entry stays unapplied, so each start stops here until the operator has decided.
+                throw new IllegalStateException("entry " + index + " writes a key to the v2 store of etcd 3.5, which"
+                        + " would be lost here; " + V2Entry.REMEDY);
+            }
             LOG.atWarn()
                     .setMessage("ignored a write to the v2 store of etcd 3.5; its keys do not move to this server")
                     .addKeyValue("entry-index", index)

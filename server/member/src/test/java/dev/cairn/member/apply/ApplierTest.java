@@ -10,6 +10,7 @@ import static dev.cairn.member.apply.ApplyFixture.request;
 import static dev.cairn.member.apply.ApplyFixture.revoke;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
@@ -259,21 +260,45 @@ class ApplierTest {
     /** Read as an {@code InternalRaftRequest}, the empty value of such an entry would be a put. */
     @Test
     void shouldChangeNoKeyForARequestToTheV2Store() throws Exception {
-        applyV2("SYNC", "", "");
-        applyV2("PUT", "/1/key", "value");
+        applyV2(member, "SYNC", "", "");
+        applyV2(member, "QGET", "/1/key", "");
+        applyV2(member, "DELETE", "/1/key", "");
+        applyV2(member, "PUT", "/2/users/old", "{}");
 
         assertThat(member.store.currentRevision()).isOne();
-        assertDurable(2);
+        assertDurable(4);
+    }
+
+    @Test
+    void shouldStopBeforeAKeyOfTheV2Store() {
+        for (String method : List.of("PUT", "POST")) {
+            assertThatThrownBy(() -> applyV2(member, method, "/1/key", "value"))
+                    .hasMessageContaining("--v2-deprecation=write-only-skip-check");
+        }
+
+        assertDurable(0);
+    }
+
+    @Test
+    void shouldDropAKeyOfTheV2StoreOnRequest() throws Exception {
+        ApplyFixture dropping = new ApplyFixture(fixture -> new BackendQuota(-1, () -> 0), true);
+        try (var store = dropping.store) {
+            applyV2(dropping, "PUT", "/1/key", "value");
+
+            assertThat(store.currentRevision()).isOne();
+            store.flusher().flush();
+            assertThat(store.flusher().durableIndex()).isOne();
+        }
     }
 
     @Test
     void shouldTakeTheClusterVersionFromARequestToTheV2Store() throws Exception {
-        applyV2("PUT", "/0/version", "3.5.0");
+        applyV2(member, "PUT", "/0/version", "3.5.0");
 
         assertThat(member.store.get(Table.CLUSTER, bytes("clusterVersion"))).isEqualTo(bytes("3.5.0"));
     }
 
-    private void applyV2(String method, String path, String value) throws IOException {
+    private static void applyV2(ApplyFixture member, String method, String path, String value) throws IOException {
         ByteString.Output data = ByteString.newOutput();
         CodedOutputStream out = CodedOutputStream.newInstance(data);
         out.writeUInt64(1, 7);

@@ -75,6 +75,10 @@ final class ApplyFixture implements AutoCloseable {
     }
 
     ApplyFixture(Function<ApplyFixture, BackendQuota> quotaOf) {
+        this(quotaOf, false);
+    }
+
+    ApplyFixture(Function<ApplyFixture, BackendQuota> quotaOf, boolean dropsV2Keys) {
         quota = quotaOf.apply(this);
         store.setLeases(lessor);
         users.restore();
@@ -116,6 +120,7 @@ final class ApplyFixture implements AutoCloseable {
                 (user, revocation) -> {},
                 new ApplyMeter(new Metrics().server, Duration.ofMinutes(1)),
                 32 << 10,
+                dropsV2Keys,
                 () -> 0);
     }
 

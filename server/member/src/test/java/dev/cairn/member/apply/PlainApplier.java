@@ -41,6 +41,7 @@ public final class PlainApplier {
                 (user, revocation) -> {},
                 new ApplyMeter(new Metrics().server, Duration.ofSeconds(1)),
                 32 << 10,
+                false,
                 NanoClock.SYSTEM);
     }
 }
