@@ -36,10 +36,14 @@ import org.jspecify.annotations.Nullable;
 public final class LogReplay {
     private LogReplay() {}
 
-    /** Applies those of the entries that follow the store's applied index, whether they are committed or not. */
-    public static void apply(MvccStore store, List<Entry> entries) throws IOException {
+    /**
+     * Applies those of the entries that follow the store's applied index, whether they are committed or not.
+     *
+     * @param dropsV2Keys see {@link Applier}
+     */
+    public static void apply(MvccStore store, List<Entry> entries, boolean dropsV2Keys) throws IOException {
         ApplyLoop loop = new ApplyLoop(
-                applier(store),
+                applier(store, dropsV2Keys),
                 new AtomicLong(store.appliedState().index()),
                 entry -> {},
                 (index, term) -> {},
@@ -50,7 +54,7 @@ public final class LogReplay {
         loop.doWork(NanoClock.SYSTEM.nanos());
     }
 
-    private static Applier applier(MvccStore store) {
+    private static Applier applier(MvccStore store, boolean dropsV2Keys) {
         // The settings of the member are unknown. They count only for entries that do not name their own.
         Lessor lessor =
                 new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, NanoClock.SYSTEM.nanos());
@@ -73,8 +77,7 @@ public final class LogReplay {
                 (user, revocation) -> {},
                 new ApplyMeter(new Metrics().server, Duration.ofMinutes(1)),
                 0,
-                // A recovery keeps the old directory, and takes no v2 store from it.
-                true,
+                dropsV2Keys,
                 NanoClock.SYSTEM);
     }
 

@@ -124,7 +124,8 @@ public final class QuorumRecovery {
                 try (WalReader reader = WalReader.open(member.wal(), start.index(), start.term())) {
                     reader.read(tail);
                 }
-                LogReplay.apply(store, tail.unappliedEntries());
+                // A recovery keeps the old directory, and takes no v2 store from it.
+                LogReplay.apply(store, tail.unappliedEntries(), true);
             }
             DatabaseExport.Written written =
                     DatabaseExport.writeSnapshot(store, database, (done, all) -> progress.at("exporting", done, all));

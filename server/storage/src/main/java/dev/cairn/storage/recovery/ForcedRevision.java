@@ -42,7 +42,12 @@ final class ForcedRevision {
      *
      * @param state a member whose log ends with the forced removals; its store and its log are closed on return
      */
-    static void raise(RecoveredState state, long revision, Path lmdb, Function<Path, StoreOptions> replacements)
+    static void raise(
+            RecoveredState state,
+            long revision,
+            Path lmdb,
+            Function<Path, StoreOptions> replacements,
+            boolean dropsV2Keys)
             throws IOException {
         try (WalWriter wal = state.wal();
                 MvccStore store = state.store();
@@ -51,7 +56,7 @@ final class ForcedRevision {
             long index = store.appliedState().index();
             long term = store.appliedState().term();
             if (!entries.isEmpty()) {
-                LogReplay.apply(store, entries);
+                LogReplay.apply(store, entries, dropsV2Keys);
                 index = entries.get(entries.size() - 1).index();
                 term = entries.get(entries.size() - 1).term();
             }

@@ -181,16 +181,16 @@ public final class Recovery {
                     .addKeyValue("marker", force.file())
                     .log();
         }
-        RecoveredState state = open(forces);
+        RecoveredState state = open(forces, peers);
         if (raisedRevision == 0) {
             return state;
         }
-        ForcedRevision.raise(state, raisedRevision, paths.lmdb(), replacements);
+        ForcedRevision.raise(state, raisedRevision, paths.lmdb(), replacements, config.skipsV2Check());
         raisedRevision = 0;
-        return open(false);
+        return open(false, peers);
     }
 
-    private RecoveredState open(boolean forces) throws IOException, StartException {
+    private RecoveredState open(boolean forces, PeerReleases peers) throws IOException, StartException {
         // The newest snapshot record from which the log can be read; the start of the log if there is none.
         SnapshotMetadata start = WalReader.newestSnapshot(wal).orElse(SnapshotMetadata.EMPTY);
         StoreRecovery stores = new StoreRecovery(wal, paths.snap(), paths.lmdb(), replacements);

@@ -107,12 +107,12 @@ class RestartTest {
     private void run(long id, String data, String log) throws Exception {
         RecoveredState state = open(id, data, log, false);
         if (state.store().appliedState().index() == 0) {
-            LogReplay.apply(state.store(), FoundingLog.entries(THREE));
+            LogReplay.apply(state.store(), FoundingLog.entries(THREE), false);
         }
         List<Entry> entries = List.of(new Entry(2, 4, EntryType.NORMAL, ByteString.EMPTY));
         state.wal().append(entries, new HardState(2, 1, 4));
         state.wal().sync();
-        LogReplay.apply(state.store(), entries);
+        LogReplay.apply(state.store(), entries, false);
         Files.deleteIfExists(temp.resolve("snapshot"));
         DatabaseExport.writeSnapshot(state.store(), temp.resolve("snapshot"), (done, all) -> {});
         close(state);
