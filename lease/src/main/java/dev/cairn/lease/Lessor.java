@@ -788,7 +788,8 @@ public final class Lessor implements LeaseAttachments {
             if (remaining >= lease.ttlSeconds) {
                 lease.checkpointOffered = offeredBefore;
                 if (lease.inherited) {
-                    planCheckpoint(lease, now);
+                    // The extension of the promotion has not passed yet.
+                    lease.checkpointAtNanos = later(now, firstCheckpointSeconds());
                     return;
                 }
             } else if (checkpoints < limits.checkpointsPerScan() && sink.checkpoint(lease.id, remaining)) {
@@ -816,11 +817,15 @@ public final class Lessor implements LeaseAttachments {
             lease.checkpointAtNanos = Lease.NEVER;
         } else if (lease.inherited) {
             // Leaders may keep changing within the interval. The pauses double, so each records half of its time.
-            long ledSeconds = Math.max((now - promotedNanos) / SECOND, 1 + interval / FIRST_CHECKPOINT_DIVISOR);
+            long ledSeconds = Math.max((now - promotedNanos) / SECOND, firstCheckpointSeconds());
             lease.checkpointAtNanos = later(now, Math.min(interval, ledSeconds));
         } else {
             lease.checkpointAtNanos = lease.secondsToLive() > interval ? later(now, interval) : Lease.NEVER;
         }
+    }
+
+    private long firstCheckpointSeconds() {
+        return 1 + options.checkpointIntervalSeconds() / FIRST_CHECKPOINT_DIVISOR;
     }
 
     /** Removes every lease from the wheel. */
