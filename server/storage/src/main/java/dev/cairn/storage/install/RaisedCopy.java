@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -23,16 +24,15 @@ import org.jspecify.annotations.Nullable;
 public final class RaisedCopy implements AutoCloseable {
     private final Path lmdb;
     private final StagingStores staging;
-    private final Path directory;
+    private @Nullable Path directory;
 
     /**
      * @param lmdb the directory of the member's store
      * @param stores returns the options of a store that is built in the given directory
      */
-    public RaisedCopy(Path lmdb, Function<Path, StoreOptions> stores) throws IOException {
+    public RaisedCopy(Path lmdb, Function<Path, StoreOptions> stores) {
         this.lmdb = lmdb;
         this.staging = new StagingStores(lmdb, stores);
-        this.directory = staging.create();
     }
 
     /**
@@ -41,6 +41,7 @@ public final class RaisedCopy implements AutoCloseable {
      * @param revision above all revisions of the store
      */
     public void write(MvccStore store, long revision) throws IOException {
+        directory = staging.create();
         try (StoreLoader loader = StoreLoader.open(staging.options(directory))) {
             store.export(new Loading(loader, DiskReserve.before(lmdb, store.sizeInUse())));
             // An empty value is etcd's marker for a revision at which nothing was written.
@@ -52,15 +53,15 @@ public final class RaisedCopy implements AutoCloseable {
         }
     }
 
-    /** Replaces the store, which must be closed. */
+    /** Replaces the store, which must be closed, by the copy that was written. */
     public void install() throws IOException {
-        StagingStores.move(directory, lmdb);
+        StagingStores.move(Objects.requireNonNull(directory), lmdb);
     }
 
     /** Deletes the copy unless it was installed. */
     @Override
     public void close() throws IOException {
-        StagingStores.remove(directory);
+        staging.removeAll();
     }
 
     private static final class Loading implements BucketVisitor {

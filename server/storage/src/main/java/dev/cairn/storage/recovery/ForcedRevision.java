@@ -1,11 +1,13 @@
 package dev.cairn.storage.recovery;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.LogReplay;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.V2StoreFormat;
+import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.store.MvccStore;
@@ -49,25 +51,19 @@ final class ForcedRevision {
             Function<Path, StoreOptions> replacements,
             boolean dropsV2Keys)
             throws IOException {
-        try (WalWriter wal = state.wal();
-                MvccStore store = state.store();
-                RaisedCopy copy = new RaisedCopy(lmdb, replacements)) {
-            List<Entry> entries = withoutLastRemovals(state.committedEntries());
-            long index = store.appliedState().index();
-            long term = store.appliedState().term();
-            if (!entries.isEmpty()) {
-                LogReplay.apply(store, entries, dropsV2Keys);
-                index = entries.get(entries.size() - 1).index();
-                term = entries.get(entries.size() - 1).term();
+        try (RaisedCopy copy = new RaisedCopy(lmdb, replacements)) {
+            try (WalWriter wal = state.wal();
+                    MvccStore store = state.store()) {
+                AppliedState applied = replay(store, state.committedEntries(), dropsV2Keys);
+                copy.write(store, revision);
+                if (applied.index() > state.snapshotIndex()) {
+                    Cluster.View members = new Cluster(state.identity(), store).view();
+                    SnapshotMetadata place =
+                            new SnapshotMetadata(ConfStateFormat.confState(members), applied.index(), applied.term());
+                    state.snapshots().save(new Snapshot(V2StoreFormat.encode(members), place));
+                    wal.saveSnapshot(place);
+                }
             }
-            copy.write(store, revision);
-            if (index > state.snapshotIndex()) {
-                Cluster.View members = new Cluster(state.identity(), store).view();
-                SnapshotMetadata place = new SnapshotMetadata(ConfStateFormat.confState(members), index, term);
-                state.snapshots().save(new Snapshot(V2StoreFormat.encode(members), place));
-                wal.saveSnapshot(place);
-            }
-            store.close();
             copy.install();
         } catch (IOException | BackendException e) {
             throw new IOException(
@@ -80,6 +76,17 @@ final class ForcedRevision {
                 .setMessage("raised the revision, and marked it as compacted")
                 .addKeyValue("first-revision", revision)
                 .log();
+    }
+
+    /** Returns the last entry that the store has afterwards. */
+    private static AppliedState replay(MvccStore store, List<Entry> committed, boolean dropsV2Keys) throws IOException {
+        List<Entry> entries = withoutLastRemovals(committed);
+        if (entries.isEmpty()) {
+            return store.appliedState();
+        }
+        LogReplay.apply(store, entries, dropsV2Keys);
+        Entry last = entries.get(entries.size() - 1);
+        return new AppliedState(last.index(), last.term(), ByteString.EMPTY);
     }
 
     /** The running member applies those, after it has noted its former peers, among which it searches for rivals. */
