@@ -1,9 +1,9 @@
 package dev.cairn.embedded;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaUsage;
@@ -130,7 +130,7 @@ final class Administration {
     }
 
     private CompletableFuture<Optional<EtcdError>> propose(InternalRaftRequest.Builder request) {
-        return Deadline.<MessageLite>send(completion -> server.rootProposer().propose(request, completion));
+        return Deadline.<StoreResponse>send(completion -> server.rootProposer().propose(request, completion));
     }
 
     private void await(CompletableFuture<Optional<EtcdError>> outcome) {

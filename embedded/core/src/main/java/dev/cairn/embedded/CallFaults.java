@@ -1,9 +1,9 @@
 package dev.cairn.embedded;
 
+import dev.cairn.http2.WireMessage;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.calls.CuttableStreams;
-import dev.cairn.transport.calls.Response;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
@@ -93,7 +93,7 @@ final class CallFaults implements ServerInterceptor {
             var losing = new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
                 @Override
                 public void sendMessage(R response) {
-                    Response.discard(call.getMethodDescriptor(), response);
+                    WireMessage.discard(response);
                 }
 
                 @Override

@@ -2,7 +2,6 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.LeaseLimits;
 import dev.cairn.lease.Lessor;
@@ -14,6 +13,7 @@ import dev.cairn.member.lease.LeaseRole;
 import dev.cairn.member.thread.DutyThread;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -143,7 +143,7 @@ final class LeaseScenario {
         }
     }
 
-    private void revoke(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    private void revoke(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         if (completion.isAbandoned()) {
             completion.fail(EtcdError.REQUEST_CANCELED);
             return;
@@ -152,7 +152,7 @@ final class LeaseScenario {
         try {
             lessor.revoke(lease);
             revokedNanos.put(lease, nowNanos);
-            completion.complete(LeaseRevokeResponse.getDefaultInstance());
+            completion.complete(StoreResponse.of(LeaseRevokeResponse.getDefaultInstance()));
         } catch (LeaseException e) {
             completion.fail(EtcdError.LEASE_NOT_FOUND);
         }

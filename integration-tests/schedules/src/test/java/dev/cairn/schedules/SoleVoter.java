@@ -109,7 +109,7 @@ final class SoleVoter {
                 answers.expect(
                         "put " + key,
                         response -> acknowledged =
-                                ((PutResponse) response).getHeader().getRevision()));
+                                ((PutResponse) response.message()).getHeader().getRevision()));
     }
 
     /** A linearizable read, which must see all puts that were answered before. */

@@ -1,9 +1,9 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.authpb.UserAddOptions;
@@ -239,11 +239,11 @@ final class Administrator {
 
     /** @param then called once with whether the request succeeded; false also if it was rejected or timed out */
     private void propose(InternalRaftRequest.Builder request, String user, Consumer<Boolean> then) {
-        Completion<MessageLite> once = new Completion<>() {
+        Completion<StoreResponse> once = new Completion<>() {
             private boolean over;
 
             @Override
-            public void complete(MessageLite answer) {
+            public void complete(StoreResponse answer) {
                 end(true);
             }
 

@@ -1,11 +1,14 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.DeferredResponse;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.range.DeferredRange;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -14,11 +17,13 @@ import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.PutResponse;
-import dev.cairn.proto.etcdserverpb.ResponseHeader;
+import dev.cairn.proto.etcdserverpb.ResponseOp;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.testing.history.Messages;
 import dev.cairn.testing.history.Request;
 import dev.cairn.testing.history.Response;
+import java.nio.ByteBuffer;
+import java.util.Map;
 
 /** Converts between etcd's messages and the requests and responses of histories. Stateless. */
 final class Conversions {
@@ -75,18 +80,31 @@ final class Conversions {
     }
 
     /** Reads the key-values of a response that are still in the store. */
-    static MessageLite whole(MessageLite answer) {
-        if (!(answer instanceof DeferredResponse deferred)) {
-            return answer;
+    static MessageLite whole(StoreResponse answer) {
+        try (answer) {
+            return whole(answer.message(), answer.deferred());
+        } catch (KvException e) {
+            throw new AssertionError("a response is read at once, so no compaction can end it", e);
         }
-        // The header is the first field of every response.
-        ByteString header = PutResponse.newBuilder()
-                .setHeader(ResponseHeader.newBuilder().setRevision(deferred.revision()))
-                .build()
-                .toByteString();
-        try (deferred) {
-            return parse(deferred.getParserForType(), header.concat(deferred.toByteString()));
+    }
+
+    private static MessageLite whole(MessageLite message, Map<MessageLite, DeferredRange> deferred) throws KvException {
+        if (message instanceof TxnResponse txn) {
+            TxnResponse.Builder all = txn.toBuilder().clearResponses();
+            for (ResponseOp op : txn.getResponsesList()) {
+                FieldDescriptor kind = ResponseOp.getDescriptor()
+                        .findFieldByNumber(op.getResponseCase().getNumber());
+                all.addResponsesBuilder().setField(kind, whole((MessageLite) op.getField(kind), deferred));
+            }
+            return all.build();
         }
+        DeferredRange list = deferred.get(message);
+        if (list == null) {
+            return message;
+        }
+        ByteBuffer fields = ByteBuffer.allocate(Math.toIntExact(list.encodedBytes()));
+        list.read(fields);
+        return parse(message.getParserForType(), message.toByteString().concat(ByteString.copyFrom(fields.flip())));
     }
 
     /** A completion that ignores the result. */

@@ -2,6 +2,7 @@ package dev.cairn.simulation;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -212,7 +213,7 @@ final class SimClient {
         }
         member.services.propose(proposal, Administrator.CLIENT, new Completion<>() {
             @Override
-            public void complete(MessageLite answer) {
+            public void complete(StoreResponse answer) {
                 MessageLite whole = Conversions.whole(answer);
                 if (request instanceof Request.Delete delete && !call.over) {
                     checkPrevious(delete, (DeleteRangeResponse) whole);

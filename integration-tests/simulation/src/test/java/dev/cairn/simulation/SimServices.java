@@ -1,8 +1,8 @@
 package dev.cairn.simulation;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
@@ -43,13 +43,13 @@ final class SimServices {
     }
 
     /** Proposes on behalf of a user, like the services do. */
-    void propose(InternalRaftRequest.Builder request, String user, Completion<MessageLite> completion) {
+    void propose(InternalRaftRequest.Builder request, String user, Completion<StoreResponse> completion) {
         if (!core.stateMachine().admission().admits(request, error -> completion.fail(withoutEffect(error)))) {
             return;
         }
         // A write that exceeds the quota while no alarm is on gets NO_SPACE too, but takes effect.
         long before = entriesWithoutAlarm;
-        Completion<MessageLite> judged = Completion.of(
+        Completion<StoreResponse> judged = Completion.of(
                 completion::complete,
                 error -> completion.fail(
                         entriesWithoutAlarm == before && !noSpace().isEmpty() ? withoutEffect(error) : error),
@@ -66,7 +66,7 @@ final class SimServices {
             if (!permitted && checksUsers()) {
                 throw new AssertionError("access: a stranger's entry was applied while users were checked");
             }
-            if (result instanceof QuotaRefusal) {
+            if (result.message() instanceof QuotaRefusal) {
                 // To the clients it is like this error: a refusal without any effect.
                 process.member().countQuotaRefusal();
                 completion.fail(EtcdError.REQUEST_TOO_LARGE);

@@ -36,16 +36,17 @@ public final class KeyValueCollector {
 
     /** Adds the key-value at the cursor. */
     void add(RangeCursor cursor) throws KvException {
-        if (isFull()) {
-            defer(cursor.revision(), cursor.id(), cursor.keyValueBytes());
-        } else {
+        int bytes = cursor.keyValueBytes();
+        if (keeps(bytes)) {
             keep(cursor.keyValue());
+        } else {
+            defer(cursor.revision(), cursor.id(), bytes);
         }
     }
 
-    /** Whether the next key-value goes into the {@link DeferredRange} instead of being kept. */
-    public boolean isFull() {
-        return stored != null || retention.isFull();
+    /** Whether the next key-value, of this length, is kept instead of going into the {@link DeferredRange}. */
+    public boolean keeps(int bytes) {
+        return stored == null && retention.hasRoomFor(bytes);
     }
 
     public void keep(ByteString encoded) {
@@ -74,7 +75,7 @@ public final class KeyValueCollector {
 
     /** Adds a key-value without its value. */
     void addKey(ByteString encoded) throws KvException {
-        if (keys != null || retention.isFull()) {
+        if (keys != null || !retention.hasRoomFor(encoded.size())) {
             joinKeys().add(encoded);
         } else {
             keep(encoded);

@@ -129,7 +129,7 @@ public final class RangeQuery {
             ByteString keyOnly = key.keyOnly();
             if (keyOnly != null) {
                 list.addKey(keyOnly);
-            } else if (list.isFull()) {
+            } else if (!list.keeps(key.bytes())) {
                 list.defer(key.revision(), key.id(), key.bytes());
             } else {
                 list.keep(ByteString.copyFrom(view.keyValueBuffer(key.revision(), key.id())));

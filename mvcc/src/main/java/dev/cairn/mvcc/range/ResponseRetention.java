@@ -15,7 +15,6 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,7 +66,7 @@ public final class ResponseRetention {
         }
 
         /**
-         * Evaluates a range request. Once {@code keptBytesMax} bytes are kept, further key-values are deferred. If the
+         * Evaluates a range request. Key-values beyond the first {@code keptBytesMax} bytes are deferred. If the
          * evaluation succeeds, the deferred ranges belong to the response; if it fails, they are closed.
          */
         public <T> T range(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
@@ -75,7 +74,7 @@ public final class ResponseRetention {
         }
 
         /** As {@link #range}, for writes, whose responses cannot be built again. */
-        public <T> T txnOrDelete(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
+        public <T> T write(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
             return evaluate(new ResponseRetention(this, true, keptBytesMax, false), evaluation);
         }
 
@@ -111,9 +110,9 @@ public final class ResponseRetention {
         }
     }
 
-    /** Whether further key-values are deferred instead of kept. */
-    boolean isFull() {
-        return keptBytes >= keptBytesMax;
+    /** Whether a key-value of this length is kept instead of deferred. */
+    boolean hasRoomFor(int bytes) {
+        return bytes <= keptBytesMax - keptBytes;
     }
 
     /**
@@ -177,9 +176,16 @@ public final class ResponseRetention {
         deferred.forEach(DeferredRange::close);
     }
 
-    /** The response; empty if it was abandoned. */
-    public Optional<MessageLite> unlessAbandoned(MessageLite response) {
-        return abandoned ? Optional.empty() : Optional.of(response);
+    /**
+     * Returns the response with its deferred lists.
+     *
+     * @throws KvException RESPONSE_TOO_LARGE if it was abandoned
+     */
+    public StoreResponse complete(MessageLite response) throws KvException {
+        if (abandoned) {
+            throw new KvException(KvException.Reason.RESPONSE_TOO_LARGE);
+        }
+        return new StoreResponse(response, owners);
     }
 
     /**
@@ -194,11 +200,6 @@ public final class ResponseRetention {
             owners = new IdentityHashMap<>();
         }
         owners.put(message, range);
-    }
-
-    /** The deferred lists of the response, by the identity of the messages that they belong to. */
-    public Map<MessageLite, DeferredRange> owners() {
-        return owners;
     }
 
     /** A share for memory that is needed only while the request is evaluated. The caller closes it. */

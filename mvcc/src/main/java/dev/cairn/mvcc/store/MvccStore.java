@@ -1,7 +1,6 @@
 package dev.cairn.mvcc.store;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryCap;
 import dev.cairn.memory.MemoryPlan;
@@ -49,9 +48,9 @@ import dev.cairn.mvcc.range.KeyReader;
 import dev.cairn.mvcc.range.RangeQuery;
 import dev.cairn.mvcc.range.RangeReader;
 import dev.cairn.mvcc.range.RangeResult;
-import dev.cairn.mvcc.range.ResponseAssembler;
 import dev.cairn.mvcc.range.ResponseRetention;
 import dev.cairn.mvcc.range.ShortReads;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.range.StreamedRange;
 import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.snapshot.EtcdView;
@@ -99,8 +98,9 @@ import org.jspecify.annotations.Nullable;
  * whose writes are durable, and the caller resumes with the next one. Every entry must be closed with {@code applied},
  * even if it was refused or changed nothing.
  *
- * <p><b>Errors.</b> A method that throws {@link KvException} has changed nothing. {@link StoreFailedException} means
- * that the backend has failed, {@link DamagedStoreException} that its content is damaged, and
+ * <p><b>Errors.</b> A method that throws {@link KvException} has changed nothing, unless the response to a write is too
+ * large. {@link StoreFailedException} means that the backend has failed,
+ * {@link DamagedStoreException} that its content is damaged, and
  * {@link IllegalStateException} that the store is closed or that the caller has broken one of the rules above.
  *
  * <p>Keys must not be empty. The caller has already validated the form of requests, including the number of operations
@@ -364,27 +364,22 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * As {@link #readTxn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
      *
      * @param endSlice see {@link #range(RangeRequest, long, Runnable)}
-     * @return the result of the assembler
      * @throws KvException also RESPONSE_TOO_LARGE
      */
-    public MessageLite readTxn(
-            TxnRequest request, long keptBytesMax, Runnable endSlice, ResponseAssembler<TxnResponse> assembler)
-            throws KvException {
+    public StoreResponse readTxn(TxnRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
         return atRevision(
                 0,
                 (view, main, current) -> retentionFactory.readTxn(
                         keptBytesMax,
-                        retention -> assembler.assemble(
-                                TxnEvaluator.read(
-                                        request,
-                                        state,
-                                        accounting,
-                                        meter,
-                                        leases,
-                                        view.slicedBy(endSlice),
-                                        current,
-                                        retention),
-                                retention.owners())));
+                        retention -> retention.complete(TxnEvaluator.read(
+                                request,
+                                state,
+                                accounting,
+                                meter,
+                                leases,
+                                view.slicedBy(endSlice),
+                                current,
+                                retention))));
     }
 
     /**
@@ -504,6 +499,17 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return put(request, ResponseRetention.KEEP_ALL);
     }
 
+    /**
+     * As {@link #put(PutRequest)}, but a previous key-value of more than {@code keptBytesMax} bytes stays in the store.
+     *
+     * @throws KvException also RESPONSE_TOO_LARGE if the key was written, but there is no memory for the response
+     */
+    public StoreResponse put(PutRequest request, long keptBytesMax) throws KvException {
+        return request.getPrevKv()
+                ? retentionFactory.write(keptBytesMax, retention -> retention.complete(put(request, retention)))
+                : StoreResponse.of(put(request));
+    }
+
     /** As {@link #put}, if the response is not needed: it contains no key-value. */
     public PutResponse putWithoutResponse(PutRequest request) throws KvException {
         return put(request, ResponseRetention.DISCARD);
@@ -539,18 +545,10 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * As {@link #deleteRange(DeleteRangeRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in
      * memory.
      *
-     * @return the result of the assembler; null if the keys were deleted but there is not enough memory for the
-     *     response
+     * @throws KvException RESPONSE_TOO_LARGE if the keys were deleted, but there is no memory for the response
      */
-    public @Nullable MessageLite deleteRange(
-            DeleteRangeRequest request, long keptBytesMax, ResponseAssembler<DeleteRangeResponse> assembler)
-            throws KvException {
-        return retentionFactory
-                .txnOrDelete(keptBytesMax, retention -> {
-                    DeleteRangeResponse response = deleteRange(request, retention);
-                    return retention.unlessAbandoned(assembler.assemble(response, retention.owners()));
-                })
-                .orElse(null);
+    public StoreResponse deleteRange(DeleteRangeRequest request, long keptBytesMax) throws KvException {
+        return retentionFactory.write(keptBytesMax, retention -> retention.complete(deleteRange(request, retention)));
     }
 
     private DeleteRangeResponse deleteRange(DeleteRangeRequest request, ResponseRetention retention) {
@@ -585,17 +583,11 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /**
      * As {@link #txn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
      *
-     * @return the result of the assembler; null if the transaction was executed but there is not enough memory for the
+     * @throws KvException also RESPONSE_TOO_LARGE if the transaction was executed, but there is no memory for the
      *     response
      */
-    public @Nullable MessageLite txn(TxnRequest request, long keptBytesMax, ResponseAssembler<TxnResponse> assembler)
-            throws KvException {
-        return retentionFactory
-                .txnOrDelete(keptBytesMax, retention -> {
-                    TxnResponse response = txn(request, retention);
-                    return retention.unlessAbandoned(assembler.assemble(response, retention.owners()));
-                })
-                .orElse(null);
+    public StoreResponse txn(TxnRequest request, long keptBytesMax) throws KvException {
+        return retentionFactory.write(keptBytesMax, retention -> retention.complete(txn(request, retention)));
     }
 
     private TxnResponse txn(TxnRequest request, ResponseRetention retention) throws KvException {

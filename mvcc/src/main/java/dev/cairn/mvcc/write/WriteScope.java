@@ -164,12 +164,13 @@ public final class WriteScope implements AutoCloseable {
         if (old.tombstone() || !retention.isNeeded()) {
             return;
         }
-        if (!previous.isFull()) {
+        int bytes = view.keyValueBytes(old.revision(), old.id());
+        if (previous.keeps(bytes)) {
             previous.keep(ByteString.copyFrom(view.keyValueBuffer(old.revision(), old.id())));
             return;
         }
         try {
-            previous.defer(old.revision(), old.id(), view.keyValueBytes(old.revision(), old.id()));
+            previous.defer(old.revision(), old.id(), bytes);
         } catch (KvException e) {
             retention.abandon();
         }

@@ -19,7 +19,6 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -98,11 +97,10 @@ class PausedResponseTest {
     void shouldKeepThePreviousValuesOfADeletion() throws Exception {
         write("a", FITTING);
         List<KeyValue> expected = store.range(RANGE).toResponse().getKvsList();
-        List<DeferredRange> paused = new ArrayList<>();
-        store.deleteRange(DELETE.toBuilder().setPrevKv(true).build(), 0, (response, deferred) -> {
-            paused.addAll(deferred.values());
-            return response;
-        });
+        List<DeferredRange> paused =
+                List.copyOf(store.deleteRange(DELETE.toBuilder().setPrevKv(true).build(), 0)
+                        .deferred()
+                        .values());
         store.applied(++index, 1);
         write("b", 1);
 
@@ -123,11 +121,7 @@ class PausedResponseTest {
                 .addSuccess(RequestOp.newBuilder().setRequestRange(RANGE))
                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(DELETE))
                 .build();
-        List<DeferredRange> paused = new ArrayList<>();
-        store.txn(txn, 0, (response, deferred) -> {
-            paused.addAll(deferred.values());
-            return response;
-        });
+        List<DeferredRange> paused = List.copyOf(store.txn(txn, 0).deferred().values());
         store.applied(++index, 1);
 
         AtomicBoolean removed = compact();

@@ -86,8 +86,7 @@ class ShortReadsTest {
                         .addSuccess(RequestOp.newBuilder().setRequestRange(sorted))
                         .build(),
                 1 << 20,
-                slices::incrementAndGet,
-                (response, deferred) -> response);
+                slices::incrementAndGet);
         assertThat(slices).hasValue(6);
     }
 }

@@ -230,7 +230,9 @@ final class GrpcStream extends ConnectionStream {
     private static void writeTo(ByteBuf out, InputStream message, int length) throws IOException {
         out.writeByte(Compression.flag(message)).writeInt(length);
         int begin = out.writerIndex();
-        if (message instanceof Drainable drainable) {
+        if (message instanceof WireMessage wire) {
+            PendingMessage.readInto(out, wire, length);
+        } else if (message instanceof Drainable drainable) {
             drainable.drainTo(new ByteBufOutputStream(out));
         } else {
             out.writeBytes(message.readAllBytes());

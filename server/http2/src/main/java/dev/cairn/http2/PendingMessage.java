@@ -6,7 +6,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.ReadableByteChannel;
 
 /**
  * A message that the client or the socket does not accept yet. It is encoded when it is sent, so until then it
@@ -41,16 +40,16 @@ final class PendingMessage {
      */
     static PendingMessage of(InputStream message, int length, boolean singleResponse, ConnectionMemory memory) {
         MemoryAccount ofAll = memory.port().responses.account;
-        long held = message instanceof HeldBytes known
-                ? memory.countOfResponse(known.heldBytes())
-                : Math.min(length, ofAll.limit() / 2);
-        if (message instanceof SharedParts parts) {
+        WireMessage known = message instanceof WireMessage wire ? wire : null;
+        long held = known != null ? memory.countOfResponse(known.heldBytes()) : Math.min(length, ofAll.limit() / 2);
+        WireMessage.Sharing parts = known == null ? null : known.sharing();
+        if (parts != null) {
             long first = parts.retain();
             long rest = Math.max(0, memory.countOfResponse(length) - held - first);
             // Shared parts whose first holder is gone belong to no connection.
             return new PendingMessage(message, length, held + first, rest, () -> ofAll.take(first - parts.release()));
         }
-        return singleResponse || message instanceof HeldBytes
+        return singleResponse || known != null
                 ? new PendingMessage(message, length, ConnectionStream.STREAM_BYTES + held, 0, () -> {})
                 : new PendingMessage(message, length, 0, held, () -> {});
     }
@@ -73,11 +72,12 @@ final class PendingMessage {
 
     /** A message that can fill a buffer directly needs no copy through an array. */
     private int readInto(ByteBuf out, int most) throws IOException {
-        if (!(message instanceof ReadableByteChannel channel)) {
-            return out.writeBytes(message, most);
-        }
+        return message instanceof WireMessage wire ? readInto(out, wire, most) : out.writeBytes(message, most);
+    }
+
+    static int readInto(ByteBuf out, WireMessage message, int most) throws IOException {
         out.ensureWritable(most);
-        int written = channel.read(out.nioBuffer(out.writerIndex(), most));
+        int written = message.read(out.nioBuffer(out.writerIndex(), most));
         out.writerIndex(out.writerIndex() + Math.max(0, written));
         return written;
     }

@@ -98,6 +98,7 @@ final class StreamCall<Q, A> extends ServedCall<Q, A> {
             return;
         }
         if (isCancelled()) {
+            WireMessage.discard(response);
             return;
         }
         InputStream bytes = encoded(response);

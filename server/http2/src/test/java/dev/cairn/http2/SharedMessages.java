@@ -1,9 +1,10 @@
 package dev.cairn.http2;
 
-import io.grpc.KnownLength;
+import com.google.protobuf.Empty;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.MethodDescriptor;
-import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /** Encodes responses as if those of one length were the same memory. */
@@ -12,7 +13,7 @@ final class SharedMessages implements MethodDescriptor.Marshaller<byte[]> {
 
     @Override
     public InputStream stream(byte[] value) {
-        return new Message(value);
+        return message(value).sharing(new Holder(value));
     }
 
     @Override
@@ -20,24 +21,31 @@ final class SharedMessages implements MethodDescriptor.Marshaller<byte[]> {
         throw new AssertionError("only for responses");
     }
 
-    private final class Message extends ByteArrayInputStream implements KnownLength, SharedParts {
-        Message(byte[] bytes) {
-            super(bytes);
-        }
+    private static WireMessage message(byte[] value) {
+        return WireMessage.ofParts(
+                Empty.getDefaultInstance(), List.of(UnsafeByteOperations.unsafeWrap(value)), value.length, 0);
+    }
 
-        @Override
-        public int heldBytes() {
-            return 0;
+    private final class Holder implements WireMessage.Sharing {
+        private final byte[] value;
+
+        Holder(byte[] value) {
+            this.value = value;
         }
 
         @Override
         public long retain() {
-            return holders.getAndIncrement(count) == 0 ? count : 0;
+            return holders.getAndIncrement(value.length) == 0 ? value.length : 0;
         }
 
         @Override
         public long release() {
-            return holders.decrementAndGet(count) == 0 ? count : 0;
+            return holders.decrementAndGet(value.length) == 0 ? value.length : 0;
+        }
+
+        @Override
+        public WireMessage preview() {
+            return message(value);
         }
     }
 }

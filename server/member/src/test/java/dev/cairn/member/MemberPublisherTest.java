@@ -2,8 +2,8 @@ package dev.cairn.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.EmptyResponse;
 import dev.cairn.proto.membershippb.ClusterMemberAttrSetRequest;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * Goal: a member is published once, whichever of its proposals is applied. Method: the test completes the proposals.
  */
 class MemberPublisherTest {
-    private final List<Completion<MessageLite>> proposed = new ArrayList<>();
+    private final List<Completion<StoreResponse>> proposed = new ArrayList<>();
     private final AtomicInteger published = new AtomicInteger();
     private final MemberPublisher publication = new MemberPublisher(
             1,
@@ -28,7 +28,7 @@ class MemberPublisherTest {
             published::incrementAndGet);
 
     private void applied(int proposal) {
-        proposed.get(proposal).complete(EmptyResponse.getDefaultInstance());
+        proposed.get(proposal).complete(StoreResponse.of(EmptyResponse.getDefaultInstance()));
     }
 
     @Test

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors;
 import com.google.protobuf.Message;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
@@ -194,16 +195,13 @@ final class AuditedActions {
     }
 
     private static @Nullable Object outline(@Nullable Object response) {
-        return response instanceof EncodedKvResponse deferred ? deferred.rest().outline() : response;
+        return response instanceof WireMessage message ? message.outline() : response;
     }
 
     /** The revision in the header of a response; 0 if there is none. */
     static long revisionOf(@Nullable Object response) {
-        if (response instanceof PutResponse put) {
+        if (outline(response) instanceof PutResponse put) {
             return put.getHeader().getRevision();
-        }
-        if (response instanceof EncodedRange range) {
-            return range.result().revision();
         }
         if (outline(response) instanceof Message message) {
             Descriptors.FieldDescriptor header = message.getDescriptorForType().findFieldByName("header");

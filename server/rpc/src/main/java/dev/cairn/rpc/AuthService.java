@@ -227,7 +227,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     private <R extends Message> void propose(
             InternalRaftRequest.Builder request, Class<R> type, StreamObserver<R> call) {
-        proposer.propose(request, Calls.answering(call, answer -> complete(answer, type)));
+        proposer.propose(request, Calls.answering(call, answer -> complete(answer.message(), type)));
     }
 
     /** Completes the response's header with the data of this member. */

@@ -4,9 +4,11 @@ import com.google.protobuf.MessageLite;
 import dev.cairn.admin.diagnosis.ClientTable.Client;
 import dev.cairn.admin.diagnosis.ClientTable.Kind;
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.RequestText;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
@@ -250,36 +252,35 @@ public final class CallMeter implements ServerInterceptor {
     }
 
     private static String readResponse(@Nullable Object response) {
-        if (response instanceof EncodedRange range) {
-            return "range_response_count:" + range.result().keyValueCount() + " size:" + range.encodedSize();
+        if (!(response instanceof WireMessage message)) {
+            return "";
         }
-        if (response instanceof TxnResponse txn) {
+        if (message.outline() instanceof RangeResponse) {
+            return "range_response_count:" + message.omittedCount() + " size:" + message.size();
+        }
+        if (WireMessage.unwrap(message) instanceof TxnResponse txn) {
             List<String> counts = txn.getResponsesList().stream()
                     .map(op -> "range_response_count:" + op.getResponseRange().getKvsCount())
                     .toList();
-            return "responses:<" + String.join(" ", counts) + "> size:" + txn.getSerializedSize();
+            return "responses:<" + String.join(" ", counts) + "> size:" + message.size();
         }
-        if (response instanceof EncodedKvResponse answer) {
-            return "size:" + answer.encodedSize();
-        }
-        return "";
+        return "size:" + message.size();
     }
 
     /** etcd's fields for a slow call; -1 for calls that etcd does not measure. */
     private record Stats(long requestCount, long requestSize, long responseCount, long responseSize, String content) {
-        static Stats of(MessageLite request, @Nullable Object response) {
+        static Stats of(MessageLite request, @Nullable Object sent) {
             String content = RequestText.of(request);
-            long size = response instanceof EncodedKvResponse answer ? answer.encodedSize() : messageBytes(response);
+            long size = ClientMeter.bytesOf(sent);
+            Object response = sent instanceof WireMessage message ? message.outline() : sent;
             return switch (request.getClass().getSimpleName()) {
                 case "RangeRequest" ->
-                    response instanceof EncodedRange range
-                            ? new Stats(
-                                    0,
-                                    request.getSerializedSize(),
-                                    range.result().count(),
-                                    range.encodedSize(),
-                                    content)
-                            : new Stats(0, request.getSerializedSize(), 0, 0, content);
+                    new Stats(
+                            0,
+                            request.getSerializedSize(),
+                            response instanceof RangeResponse range ? range.getCount() : 0,
+                            size,
+                            content);
                 case "PutRequest" -> new Stats(1, request.getSerializedSize(), 0, size, content);
                 case "DeleteRangeRequest" ->
                     new Stats(
@@ -292,10 +293,6 @@ public final class CallMeter implements ServerInterceptor {
                 // Other requests may contain passwords.
                 default -> new Stats(-1, -1, -1, -1, "");
             };
-        }
-
-        private static long messageBytes(@Nullable Object response) {
-            return response instanceof MessageLite message ? message.getSerializedSize() : 0;
         }
 
         private static Stats ofTxn(TxnRequest request, @Nullable Object response, long size, String content) {

@@ -1,12 +1,12 @@
 package dev.cairn.rpc;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,7 +35,7 @@ public final class CallerProposer implements Proposer {
     }
 
     @Override
-    public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         Caller caller = access.isOn() ? Caller.currentOrNull() : null;
         if (caller == null) {
             proposer.propose(request, completion);
@@ -51,9 +51,9 @@ public final class CallerProposer implements Proposer {
     }
 
     private void proposeInTurn(
-            Credentials caller, InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+            Credentials caller, InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
-        Completion<MessageLite> endingTurn = Completion.of(
+        Completion<StoreResponse> endingTurn = Completion.of(
                 applied -> {
                     turn.complete(true);
                     completion.complete(applied);
@@ -67,7 +67,7 @@ public final class CallerProposer implements Proposer {
                 .thenRun(() -> access.checkRoot(caller, endingTurn.after(who -> proposeAs(who, request, endingTurn))));
     }
 
-    private void proposeAs(AuthInfo who, InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    private void proposeAs(AuthInfo who, InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         if (!who.equals(AuthInfo.NONE)) {
             request.getHeaderBuilder().setUsername(who.username()).setAuthRevision(who.revision());
         }

@@ -1,6 +1,7 @@
 package dev.cairn.rpc;
 
 import dev.cairn.http2.OffloadedTask;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.Completion;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.threads.FairExecutor;
@@ -130,6 +131,8 @@ final class Calls {
         } catch (OutOfMemoryError e) {
             OutOfMemory.check(e);
             refuse(call, EtcdError.RESPONSE_TOO_LARGE);
+        } catch (StatusRuntimeException e) {
+            refuse(call, e);
         } catch (RuntimeException | Error e) {
             call.onError(
                     Status.INTERNAL.withDescription(e.toString()).withCause(e).asRuntimeException());
@@ -142,18 +145,11 @@ final class Calls {
     static <R> void answer(StreamObserver<R> call, R response) {
         // A cancelled call accepts no response, which is not an error.
         if (isCancelled(call)) {
-            discard(response);
+            WireMessage.discard(response);
             return;
         }
         call.onNext(response);
         call.onCompleted();
-    }
-
-    /** Releases the parts of the store that an unsent response holds. */
-    static void discard(Object response) {
-        if (response instanceof EncodedResponse encoded) {
-            encoded.close();
-        }
     }
 
     static void refuse(StreamObserver<?> call, EtcdError error) {

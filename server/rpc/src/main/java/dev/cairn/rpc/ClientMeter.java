@@ -6,6 +6,7 @@ import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.admin.diagnosis.ClientTable.Client;
 import dev.cairn.admin.diagnosis.ClientTable.Kind;
 import dev.cairn.admin.diagnosis.CostlyCall;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.member.access.Access;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.EtcdError;
@@ -128,7 +129,7 @@ public final class ClientMeter {
         if (message instanceof MessageLite generated) {
             return generated.getSerializedSize();
         }
-        return message instanceof EncodedResponse encoded ? encoded.encodedSize() : 0;
+        return message instanceof WireMessage encoded ? encoded.size() : 0;
     }
 
     /** Counts the request of a unary call. */

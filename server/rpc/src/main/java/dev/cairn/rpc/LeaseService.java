@@ -1,9 +1,9 @@
 package dev.cairn.rpc;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.access.Access;
@@ -20,6 +20,7 @@ import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.ResponseShare;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -106,13 +107,13 @@ public final class LeaseService {
     /** Creates the service definition. */
     public ServerServiceDefinition bind() {
         return ServerServiceDefinition.builder(ServiceDefinitions.describe(
-                        LeaseGrpc.getServiceDescriptor(), TimeToLiveMarshaller.METHOD, EncodedLeaseList.METHOD))
+                        LeaseGrpc.getServiceDescriptor(), Encodings.TIME_TO_LIVE, LeaseList.METHOD))
                 .addMethod(LeaseGrpc.getLeaseGrantMethod(), ServerCalls.asyncUnaryCall(this::leaseGrant))
                 .addMethod(LeaseGrpc.getLeaseRevokeMethod(), ServerCalls.asyncUnaryCall(this::leaseRevoke))
                 .addMethod(
                         LeaseGrpc.getLeaseKeepAliveMethod(), ServerCalls.asyncBidiStreamingCall(this::leaseKeepAlive))
-                .addMethod(TimeToLiveMarshaller.METHOD, ServerCalls.asyncUnaryCall(this::leaseTimeToLive))
-                .addMethod(EncodedLeaseList.METHOD, ServerCalls.asyncUnaryCall(this::leaseLeases))
+                .addMethod(Encodings.TIME_TO_LIVE, ServerCalls.asyncUnaryCall(this::leaseTimeToLive))
+                .addMethod(LeaseList.METHOD, ServerCalls.asyncUnaryCall(this::leaseLeases))
                 .build();
     }
 
@@ -124,8 +125,8 @@ public final class LeaseService {
         if (!admission.admits(proposal, error -> Calls.refuse(call, error))) {
             return;
         }
-        Function<MessageLite, LeaseGrantResponse> answer = applied -> {
-            LeaseGrantResponse response = (LeaseGrantResponse) applied;
+        Function<StoreResponse, LeaseGrantResponse> answer = applied -> {
+            LeaseGrantResponse response = (LeaseGrantResponse) applied.message();
             return response.toBuilder()
                     .setHeader(headers.complete(response.getHeader()))
                     .build();
@@ -135,10 +136,10 @@ public final class LeaseService {
 
     void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> call) {
         Consumer<Revocation> audit = AuditInterceptor.REVOCATIONS.get();
-        Function<MessageLite, LeaseRevokeResponse> answer = applied -> {
+        Function<StoreResponse, LeaseRevokeResponse> answer = applied -> {
             audit.accept(Revocation.of(request.getID(), applied));
             return LeaseRevokeResponse.newBuilder()
-                    .setHeader(headers.complete(((LeaseRevokeResponse) applied).getHeader()))
+                    .setHeader(headers.complete(((LeaseRevokeResponse) applied.message()).getHeader()))
                     .build();
         };
         proposer.propose(InternalRaftRequest.newBuilder().setLeaseRevoke(request), Calls.answering(call, answer));
@@ -223,7 +224,7 @@ public final class LeaseService {
                         }));
     }
 
-    void leaseLeases(LeaseLeasesRequest request, StreamObserver<EncodedLeaseList> call) {
+    void leaseLeases(LeaseLeasesRequest request, StreamObserver<WireMessage> call) {
         Caller caller = Caller.current();
         Context context = Context.current();
         Completion<AuthInfo> permitted = Calls.continuing(call, who -> {
@@ -239,8 +240,8 @@ public final class LeaseService {
         }
     }
 
-    private void list(StreamObserver<EncodedLeaseList> call) throws KvException {
-        Calls.answer(call, EncodedLeaseList.of(headers.current(), lessor, responses));
+    private void list(StreamObserver<WireMessage> call) throws KvException {
+        Calls.answer(call, LeaseList.of(headers.current(), lessor, responses));
     }
 
     /** The answer from this member's state; null when keys are requested and not attached yet. */

@@ -167,7 +167,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 InternalRaftRequest.newBuilder().setAlarm(request),
                 Calls.answering(
                         call,
-                        answer -> ((AlarmResponse) answer)
+                        answer -> ((AlarmResponse) answer.message())
                                 .toBuilder().setHeader(headers.current()).build()));
     }
 
@@ -207,7 +207,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     /** Creates the service definition. */
     public ServerServiceDefinition bind() {
         return ServiceDefinitions.replace(
-                bindService(), SnapshotMarshaller.METHOD, ServerCalls.asyncServerStreamingCall(this::snapshot));
+                bindService(), Encodings.SNAPSHOT, ServerCalls.asyncServerStreamingCall(this::snapshot));
     }
 
     @Override

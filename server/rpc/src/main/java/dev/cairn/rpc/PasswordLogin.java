@@ -125,7 +125,7 @@ public final class PasswordLogin {
             proposer.propose(InternalRaftRequest.newBuilder().setAuthenticate(request), completion.after(applied -> {
                 // Runs elsewhere, because this is the apply loop, which must not spend its time on signatures.
                 try {
-                    passwords.execute(() -> finish((AuthenticateResponse) applied, checkedRevision));
+                    passwords.execute(() -> finish((AuthenticateResponse) applied.message(), checkedRevision));
                 } catch (RejectedExecutionException e) {
                     completion.fail(EtcdError.TOO_MANY_REQUESTS);
                 }

@@ -46,7 +46,7 @@ final class QuotaChange {
         } else {
             PrefixQuota enforced = withoutExtended.isPresent() ? QuotaRules.basic(quota) : QuotaRules.withMargin(quota);
             proposer.propose(QuotaEntry.of(enforced), Calls.answering(call, result ->
-                    (QuotaUsage) QuotaEntry.unlessRefused(result)));
+                    (QuotaUsage) QuotaEntry.unlessRefused(result).message()));
         }
     }
 

@@ -2,12 +2,14 @@ package dev.cairn.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeReader;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +28,7 @@ final class RangeStreamCall {
     private static final int FIRST_CHUNK_KEYS = 10;
 
     private final Object lock = new Object();
-    private final ServerCallStreamObserver<EncodedRange> call;
+    private final ServerCallStreamObserver<WireMessage> call;
     private final Caller caller;
     private final ResponseHeaders headers;
     private final long requestBytesMax;
@@ -44,9 +46,9 @@ final class RangeStreamCall {
     @GuardedBy("lock")
     private boolean ended;
 
-    RangeStreamCall(
+    private RangeStreamCall(
             RangeRequest request,
-            ServerCallStreamObserver<EncodedRange> call,
+            ServerCallStreamObserver<WireMessage> call,
             Caller caller,
             ResponseHeaders headers,
             long requestBytesMax,
@@ -58,6 +60,21 @@ final class RangeStreamCall {
         this.requestBytesMax = requestBytesMax;
         // A negative limit means no limit. As in etcd, the chunk then has no limit either.
         this.chunkKeys = request.getLimit() < 0 ? Integer.MAX_VALUE : FIRST_CHUNK_KEYS;
+    }
+
+    /** Must be called while the service first handles the call. */
+    static RangeStreamCall open(
+            RangeRequest request,
+            ServerCallStreamObserver<WireMessage> call,
+            ResponseHeaders headers,
+            long requestBytesMax,
+            WaitingReads waiting) {
+        RangeStreamCall stream =
+                new RangeStreamCall(request, call, Caller.current(), headers, requestBytesMax, waiting);
+        call.setOnReadyHandler(stream::drain);
+        // Without a handler, a chunk for a cancelled call would throw, and never reach the transport that closes it.
+        call.setOnCancelHandler(() -> {});
+        return stream;
     }
 
     /** The error for a request that cannot be streamed; null if it can. */
@@ -97,6 +114,9 @@ final class RangeStreamCall {
             } catch (KvException e) {
                 reader = null;
                 waiting.retryOrRefuse(call, caller.connection(), e, () -> resume(source));
+            } catch (StatusRuntimeException e) {
+                ended = true;
+                Calls.refuse(call, e);
             }
         }
     }
@@ -110,9 +130,9 @@ final class RangeStreamCall {
         drain();
     }
 
-    private EncodedRange last(RangeReader source, RangeResult piece) throws KvException {
+    private WireMessage last(RangeReader source, RangeResult piece) throws KvException {
         try {
-            return EncodedRange.chunk(headers.header(source.revision()), piece.counted(source.count(), source.more()));
+            return KvResponses.chunk(headers.header(source.revision()), piece.counted(source.count(), source.more()));
         } catch (KvException e) {
             piece.close();
             throw e;
@@ -124,14 +144,8 @@ final class RangeStreamCall {
         FailPoint.BEFORE_RANGE_STREAM_CHUNK.hit();
         RangeResult piece = source.next(chunkKeys);
         ended = !source.hasNext();
-        EncodedRange chunk = ended ? last(source, piece) : EncodedRange.chunk(null, piece);
-        if (!chunk.fits()) {
-            ended = true;
-            Calls.discard(chunk);
-            Calls.refuse(call, chunk.tooLong());
-            return;
-        }
-        long bytes = chunk.encodedSize();
+        WireMessage chunk = ended ? last(source, piece) : KvResponses.chunk(null, piece);
+        long bytes = chunk.size();
         call.onNext(chunk);
         if (ended && stale.getAsBoolean()) {
             Calls.refuse(call, EtcdError.AUTH_OLD_REVISION);

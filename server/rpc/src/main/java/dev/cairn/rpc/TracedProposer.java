@@ -1,8 +1,8 @@
 package dev.cairn.rpc;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.telemetry.tracing.CallTrace;
@@ -22,7 +22,7 @@ public final class TracedProposer implements Proposer {
     }
 
     @Override
-    public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         CallTrace trace = CallTrace.current();
         if (trace == null) {
             proposer.propose(request, completion);
@@ -32,7 +32,7 @@ public final class TracedProposer implements Proposer {
         CallTrace.Mark sent = trace.proposed(lease);
         proposer.propose(request, new Completion<>() {
             @Override
-            public void complete(MessageLite value) {
+            public void complete(StoreResponse value) {
                 trace.applied();
                 completion.complete(value);
             }

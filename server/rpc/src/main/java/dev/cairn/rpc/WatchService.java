@@ -61,7 +61,7 @@ public final class WatchService {
     /** Creates the service definition. Responses bypass the generated classes, because they are already encoded. */
     public ServerServiceDefinition bind() {
         MethodDescriptor<WatchRequest, EncodedResponse> watch = WatchGrpc.getWatchMethod().toBuilder(
-                        ProtoUtils.marshaller(WatchRequest.getDefaultInstance()), WatchResponses.MARSHALLER)
+                        ProtoUtils.marshaller(WatchRequest.getDefaultInstance()), Encodings.WATCH_RESPONSES)
                 .build();
         return ServerServiceDefinition.builder(ServiceDefinitions.describe(WatchGrpc.getServiceDescriptor(), watch))
                 .addMethod(watch, ServerCalls.asyncBidiStreamingCall(this::watch))

@@ -2,7 +2,6 @@ package dev.cairn.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.AuthStore;
@@ -17,6 +16,7 @@ import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
  * and decides when an entry is applied and when a linearizable read ends.
  */
 class CallerProposerTest {
-    private record Proposal(InternalRaftRequest request, Completion<MessageLite> completion) {}
+    private record Proposal(InternalRaftRequest request, Completion<StoreResponse> completion) {}
 
     /** A token is the name of its user and the revision of its login. */
     private static final class PlainTokens implements TokenProvider {
@@ -107,7 +107,7 @@ class CallerProposerTest {
     private void applyNext() throws AuthException {
         Proposal next = log.remove();
         users.changePassword(next.request().getAuthUserChangePassword());
-        next.completion().complete(AuthUserChangePasswordResponse.getDefaultInstance());
+        next.completion().complete(StoreResponse.of(AuthUserChangePasswordResponse.getDefaultInstance()));
         endReads();
     }
 

@@ -8,7 +8,7 @@ import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
-import dev.cairn.http2.HeldBytes;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
@@ -476,11 +476,11 @@ class ServicesTest {
         for (int i = 0; i < 3000; i++) {
             lessor.grant(Long.MAX_VALUE - i, 60, System.nanoTime());
         }
-        EncodedLeaseList list = EncodedLeaseList.of(headers.current(), lessor, store.responseMemory());
+        WireMessage list = LeaseList.of(headers.current(), lessor, store.responseMemory());
 
-        try (var stream = EncodedLeaseList.METHOD.streamResponse(list)) {
+        try (list) {
             assertThat(store.responseMemory().used()).isEqualTo(3000L * Long.BYTES);
-            assertThat(((HeldBytes) stream).heldBytes()).as("one part").isEqualTo(13_000);
+            assertThat(list.heldBytes()).as("one part").isEqualTo(13_000);
         }
         assertThat(store.responseMemory().used()).isZero();
     }

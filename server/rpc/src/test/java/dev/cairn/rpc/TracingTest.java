@@ -2,9 +2,9 @@ package dev.cairn.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.config.TracingConfig;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -52,7 +52,7 @@ class TracingTest {
                         tracing,
                         new Metadata(),
                         Status.OK,
-                        completion -> completion.complete(PutResponse.getDefaultInstance()));
+                        completion -> completion.complete(StoreResponse.of(PutResponse.getDefaultInstance())));
             }
             exporter.awaitFirst();
             assertThat(exporter.spans).hasSizeLessThanOrEqualTo(BATCH_MAX);
@@ -64,7 +64,8 @@ class TracingTest {
 
     @Test
     void shouldRecordProposalAndResult() {
-        List<SpanData> spans = spansOf(Status.OK, completion -> completion.complete(PutResponse.getDefaultInstance()));
+        List<SpanData> spans = spansOf(
+                Status.OK, completion -> completion.complete(StoreResponse.of(PutResponse.getDefaultInstance())));
         assertThat(spans).extracting(SpanData::getName).containsExactly("put", "etcdserverpb.KV/Put");
         assertThat(spans.get(0).getEvents())
                 .extracting(EventData::getName)
@@ -107,10 +108,14 @@ class TracingTest {
                     tracing,
                     new Metadata(),
                     Status.OK,
-                    completion -> completion.complete(PutResponse.getDefaultInstance()));
+                    completion -> completion.complete(StoreResponse.of(PutResponse.getDefaultInstance())));
             Metadata sampled = new Metadata();
             sampled.put(Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER), SAMPLED);
-            call(tracing, sampled, Status.OK, completion -> completion.complete(PutResponse.getDefaultInstance()));
+            call(
+                    tracing,
+                    sampled,
+                    Status.OK,
+                    completion -> completion.complete(StoreResponse.of(PutResponse.getDefaultInstance())));
         }
         assertThat(exporter.spans)
                 .hasSize(2)
@@ -121,7 +126,7 @@ class TracingTest {
 
     /** The outcome of a proposal. */
     private interface Log {
-        void propose(Completion<MessageLite> completion);
+        void propose(Completion<StoreResponse> completion);
     }
 
     private static List<SpanData> spansOf(Status status, @Nullable Log log) {

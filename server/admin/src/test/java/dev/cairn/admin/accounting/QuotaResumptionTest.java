@@ -10,6 +10,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.accounting.QuotaLevel;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.PrefixQuota;
@@ -46,7 +47,7 @@ class QuotaResumptionTest {
                             store.quotas().addExemptions(store);
                         }
                         store.applied(2, 1);
-                        completion.complete(NoArguments.getDefaultInstance());
+                        completion.complete(StoreResponse.of(NoArguments.getDefaultInstance()));
                     });
             assertThat(resumption.await()).isDone();
 

@@ -1,9 +1,9 @@
 package dev.cairn.member.access;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.memory.MemoryAccount;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
@@ -18,7 +18,7 @@ public record AuthMemory(Proposer next, MemoryAccount account) implements Propos
     private static final int HASH_CHARS_MAX = 80;
 
     @Override
-    public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         if (grows(request) && account.room() <= 0) {
             completion.fail(EtcdError.TOO_MANY_USERS);
         } else {

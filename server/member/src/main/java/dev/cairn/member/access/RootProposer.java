@@ -1,10 +1,10 @@
 package dev.cairn.member.access;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 
 /** Proposes requests as root that the member itself issues, such as the revocation of expired leases. Thread-safe. */
@@ -18,7 +18,7 @@ public final class RootProposer implements Proposer {
     }
 
     @Override
-    public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         AuthSnapshot now = store.snapshot();
         if (now.isEnabled()) {
             request.getHeaderBuilder().setUsername(AuthSnapshot.ROOT).setAuthRevision(now.revision());

@@ -1,6 +1,6 @@
 package dev.cairn.member.api;
 
-import com.google.protobuf.MessageLite;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 
 /** Proposes requests to the Raft log. Thread-safe; never blocks. */
@@ -14,5 +14,5 @@ public interface Proposer {
      * when no quorum has accepted the request in time (it may still be applied later), DEADLINE_EXCEEDED when it was
      * certainly not proposed, REQUEST_CANCELED when the caller has given up, and STOPPED.
      */
-    void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion);
+    void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion);
 }

@@ -3,11 +3,11 @@ package dev.cairn.member.api;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.accounting.QuotaLevel;
 import dev.cairn.mvcc.accounting.QuotaRules;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -115,8 +115,8 @@ public final class QuotaEntry {
      *
      * @throws io.grpc.StatusRuntimeException if a quota has refused the entry
      */
-    public static MessageLite unlessRefused(MessageLite result) {
-        if (result instanceof QuotaRefusal refusal) {
+    public static StoreResponse unlessRefused(StoreResponse result) {
+        if (result.message() instanceof QuotaRefusal refusal) {
             throw Status.RESOURCE_EXHAUSTED
                     .withDescription("etcdserver: " + refusal.getReason())
                     .asRuntimeException();

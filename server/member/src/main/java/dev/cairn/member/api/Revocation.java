@@ -1,8 +1,8 @@
 package dev.cairn.member.api;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import java.util.List;
@@ -18,8 +18,8 @@ public record Revocation(long lease, List<ByteString> keys, long revision) {
     private static final int KEYS_FIELD = 30_000;
 
     /** The reverse of {@link #toResult}. */
-    public static Revocation of(long lease, MessageLite result) {
-        LeaseRevokeResponse response = (LeaseRevokeResponse) result;
+    public static Revocation of(long lease, StoreResponse result) {
+        LeaseRevokeResponse response = (LeaseRevokeResponse) result.message();
         return new Revocation(
                 lease,
                 response.getUnknownFields().getField(KEYS_FIELD).getLengthDelimitedList(),

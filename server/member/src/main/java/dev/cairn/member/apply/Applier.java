@@ -9,7 +9,6 @@ import dev.cairn.lease.Checkpoint;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.DeferredResponse;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.api.Revocation;
@@ -18,6 +17,7 @@ import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.NoArguments;
@@ -75,7 +75,7 @@ public final class Applier {
     private final Alarms alarms;
     private final BackendQuota quota;
     private final AuthApplier auth;
-    private final LongFunction<@Nullable Completion<MessageLite>> proposers;
+    private final LongFunction<@Nullable Completion<StoreResponse>> proposers;
     private final Consumer<@Nullable Completion<?>> quotaExceeded;
     private final BiConsumer<String, Revocation> unclaimed;
     private final ApplyMeter meter;
@@ -98,7 +98,7 @@ public final class Applier {
             Alarms alarms,
             BackendQuota quota,
             AuthApplier auth,
-            LongFunction<@Nullable Completion<MessageLite>> proposers,
+            LongFunction<@Nullable Completion<StoreResponse>> proposers,
             Consumer<@Nullable Completion<?>> quotaExceeded,
             BiConsumer<String, Revocation> unclaimed,
             ApplyMeter meter,
@@ -149,7 +149,7 @@ public final class Applier {
         } else if (!entry.data().isEmpty()) {
             InternalRaftRequest request = decode(entry);
             long id = request.hasHeader() ? request.getHeader().getID() : request.getID();
-            Completion<MessageLite> proposer = proposers.apply(id);
+            Completion<StoreResponse> proposer = proposers.apply(id);
             applyNormal(request, proposer, entry);
             return null;
         }
@@ -174,10 +174,10 @@ public final class Applier {
         }
     }
 
-    private void applyNormal(InternalRaftRequest request, @Nullable Completion<MessageLite> proposer, Entry entry) {
+    private void applyNormal(InternalRaftRequest request, @Nullable Completion<StoreResponse> proposer, Entry entry) {
         long start = System.nanoTime();
         EtcdError error = null;
-        MessageLite response = null;
+        StoreResponse response = null;
         boolean room = true;
         try {
             error = refusal(request);
@@ -190,10 +190,12 @@ public final class Applier {
             }
         } catch (KvException e) {
             if (e.reason() == KvException.Reason.QUOTA_EXCEEDED) {
-                response = QuotaRefusal.newBuilder().setReason(e.getMessage()).build();
+                response = StoreResponse.of(
+                        QuotaRefusal.newBuilder().setReason(e.getMessage()).build());
                 // Nothing was written, so it must not raise the alarm for all prefixes.
                 room = true;
             } else {
+                // After RESPONSE_TOO_LARGE the write stays, as on every other member.
                 error = EtcdErrors.of(e);
             }
         } catch (LeaseException e) {
@@ -205,8 +207,8 @@ public final class Applier {
         if (!room) {
             // The write stays, as on every other member. The error tells the client that the quota is now exceeded.
             meter.applied(request, start, response, EtcdError.NO_SPACE);
-            if (response instanceof DeferredResponse unsent) {
-                unsent.close();
+            if (response != null) {
+                response.close();
             }
             quotaExceeded.accept(proposer);
             return;
@@ -241,23 +243,33 @@ public final class Applier {
     }
 
     /** @return the response; null when the request is completed later */
-    private @Nullable MessageLite carryOut(
-            InternalRaftRequest request, long index, @Nullable Completion<MessageLite> proposer)
+    private @Nullable StoreResponse carryOut(
+            InternalRaftRequest request, long index, @Nullable Completion<StoreResponse> proposer)
             throws KvException, LeaseException, AuthException {
         boolean wantsResponse = proposer != null && !proposer.isAbandoned();
         if (request.hasPut()) {
-            return wantsResponse ? store.put(request.getPut()) : store.putWithoutResponse(request.getPut());
+            return wantsResponse
+                    ? store.put(request.getPut(), keptBytesMax)
+                    : StoreResponse.of(store.putWithoutResponse(request.getPut()));
         }
         if (request.hasTxn()) {
             return wantsResponse
-                    ? requireFit(store.txn(request.getTxn(), keptBytesMax, DeferredResponse::of))
-                    : store.txnWithoutResponse(request.getTxn());
+                    ? store.txn(request.getTxn(), keptBytesMax)
+                    : StoreResponse.of(store.txnWithoutResponse(request.getTxn()));
         }
         if (request.hasDeleteRange()) {
             return wantsResponse
-                    ? requireFit(store.deleteRange(request.getDeleteRange(), keptBytesMax, DeferredResponse::of))
-                    : store.deleteRangeWithoutResponse(request.getDeleteRange());
+                    ? store.deleteRange(request.getDeleteRange(), keptBytesMax)
+                    : StoreResponse.of(store.deleteRangeWithoutResponse(request.getDeleteRange()));
         }
+        MessageLite response = carryOutOther(request, index, proposer);
+        return response == null ? null : StoreResponse.of(response);
+    }
+
+    /** As {@link #carryOut}, for requests whose responses have no key-values. */
+    private @Nullable MessageLite carryOutOther(
+            InternalRaftRequest request, long index, @Nullable Completion<StoreResponse> proposer)
+            throws KvException, LeaseException, AuthException {
         if (request.hasLeaseRevoke()) {
             Revocation revocation = revoke(request.getLeaseRevoke().getID());
             if (proposer == null) {
@@ -314,17 +326,6 @@ public final class Applier {
         throw new IllegalStateException("unsupported request in log: " + request);
     }
 
-    /**
-     * Fails when the response does not fit into memory. The write stays, as on every other member; the error tells the
-     * client that it gets no response.
-     */
-    private static MessageLite requireFit(@Nullable MessageLite answer) throws KvException {
-        if (answer == null) {
-            throw new KvException(KvException.Reason.RESPONSE_TOO_LARGE);
-        }
-        return answer;
-    }
-
     private LeaseGrantResponse grant(LeaseGrantRequest request, boolean hasFinalTtl) throws LeaseException {
         long ttl = hasFinalTtl
                 ? lessor.grantExactly(request.getID(), request.getTTL(), clock.nanos())
@@ -344,7 +345,7 @@ public final class Applier {
         return new Revocation(lease, keys, store.currentRevision());
     }
 
-    private @Nullable MessageLite compact(CompactionRequest request, @Nullable Completion<MessageLite> proposer)
+    private @Nullable MessageLite compact(CompactionRequest request, @Nullable Completion<StoreResponse> proposer)
             throws KvException {
         CompactionResponse.Builder response = CompactionResponse.newBuilder();
         if (!request.getPhysical() || proposer == null) {
@@ -352,7 +353,7 @@ public final class Applier {
             return response.setHeader(header()).build();
         }
         CompactionResponse answer = response.setHeader(header()).build();
-        store.scheduleCompaction(request.getRevision(), () -> proposer.complete(answer));
+        store.scheduleCompaction(request.getRevision(), () -> proposer.complete(StoreResponse.of(answer)));
         return null;
     }
 

@@ -1,10 +1,9 @@
 package dev.cairn.member.apply;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.gotext.GoDuration;
-import dev.cairn.member.api.DeferredResponse;
 import dev.cairn.member.api.RequestKind;
 import dev.cairn.member.api.RequestText;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.telemetry.metrics.Histogram;
@@ -43,7 +42,7 @@ public final class ApplyMeter {
      * @param startNanos when applying it began
      */
     void applied(
-            InternalRaftRequest request, long startNanos, @Nullable MessageLite response, @Nullable EtcdError error) {
+            InternalRaftRequest request, long startNanos, @Nullable StoreResponse response, @Nullable EtcdError error) {
         long took = System.nanoTime() - startNanos;
         boolean success = error == null || error == EtcdError.COMPACTED;
         // etcd's metric has no name for this request.
@@ -74,10 +73,7 @@ public final class ApplyMeter {
         }
     }
 
-    private static String size(@Nullable MessageLite response) {
-        if (response == null) {
-            return "";
-        }
-        return "size:" + (response instanceof DeferredResponse stored ? stored.bytes() : response.getSerializedSize());
+    private static String size(@Nullable StoreResponse response) {
+        return response == null ? "" : "size:" + response.estimatedSize();
     }
 }

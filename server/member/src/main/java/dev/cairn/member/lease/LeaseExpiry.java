@@ -1,7 +1,6 @@
 package dev.cairn.member.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.MessageLite;
 import dev.cairn.lease.Checkpoint;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.LeaseLimits;
@@ -9,6 +8,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpoint;
 import dev.cairn.proto.etcdserverpb.LeaseCheckpointRequest;
@@ -122,7 +122,7 @@ public final class LeaseExpiry implements ExpirySink {
         return true;
     }
 
-    private void propose(InternalRaftRequest.Builder request, Consumer<MessageLite> applied, Runnable settled) {
+    private void propose(InternalRaftRequest.Builder request, Consumer<StoreResponse> applied, Runnable settled) {
         long term = promotedTerm.getAsLong();
         // The request is dropped if the leadership in which it was made has ended. In a later term, at another leader
         // or here, it could revoke a lease which has been renewed since.

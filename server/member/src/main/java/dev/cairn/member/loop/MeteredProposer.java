@@ -1,9 +1,9 @@
 package dev.cairn.member.loop;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.RequestKind;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.telemetry.metrics.Histogram;
@@ -24,12 +24,12 @@ public final class MeteredProposer implements Proposer {
     }
 
     @Override
-    public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         String kind = RequestKind.of(request);
         long start = System.nanoTime();
-        proposer.propose(request, new Completion<MessageLite>() {
+        proposer.propose(request, new Completion<StoreResponse>() {
             @Override
-            public void complete(MessageLite value) {
+            public void complete(StoreResponse value) {
                 observe(kind, true, start);
                 completion.complete(value);
             }

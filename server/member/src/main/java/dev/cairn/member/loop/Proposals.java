@@ -1,7 +1,6 @@
 package dev.cairn.member.loop;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
@@ -9,6 +8,7 @@ import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.thread.Mailbox;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.QueueView;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.util.ArrayDeque;
@@ -51,7 +51,7 @@ public final class Proposals implements Proposer {
     static final class Proposal {
         private final long id;
         private final int bytes;
-        private final Completion<MessageLite> completion;
+        private final Completion<StoreResponse> completion;
         private final long startNanos;
         private final long deadlineNanos;
 
@@ -61,7 +61,7 @@ public final class Proposals implements Proposer {
         /** Confined to the Raft loop. */
         private long takenNanos;
 
-        Proposal(long id, ByteString data, Completion<MessageLite> completion, long startNanos, long deadlineNanos) {
+        Proposal(long id, ByteString data, Completion<StoreResponse> completion, long startNanos, long deadlineNanos) {
             this.startNanos = startNanos;
             this.id = id;
             this.data = data;
@@ -117,7 +117,7 @@ public final class Proposals implements Proposer {
     }
 
     @Override
-    public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         // Revocations may have priority, because they free space.
         long lagMax = (revocationsFirst && request.hasLeaseRevoke() ? 2 : 1) * limits.applyLagMax();
         if (status.committedIndex() - status.appliedIndex() > lagMax) {
@@ -249,7 +249,7 @@ public final class Proposals implements Proposer {
      * Removes a request whose entry has been applied and returns its completion; null if it was not proposed here.
      * Apply loop only.
      */
-    public @Nullable Completion<MessageLite> settle(long id) {
+    public @Nullable Completion<StoreResponse> settle(long id) {
         Proposal proposal = inFlight.remove(id);
         return proposal == null ? null : proposal.completion;
     }

@@ -1,10 +1,10 @@
 package dev.cairn.member.version;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.membershippb.DowngradeInfoSetRequest;
@@ -98,7 +98,7 @@ public final class Downgrades {
         }));
     }
 
-    private void propose(DowngradeInfoSetRequest.Builder set, Completion<MessageLite> completion) {
+    private void propose(DowngradeInfoSetRequest.Builder set, Completion<StoreResponse> completion) {
         proposer.propose(InternalRaftRequest.newBuilder().setDowngradeInfoSet(set), completion);
     }
 

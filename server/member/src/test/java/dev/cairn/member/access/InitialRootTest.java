@@ -9,6 +9,7 @@ import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.member.api.Completion;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -43,7 +44,7 @@ class InitialRootTest {
                 Runnable::run);
     }
 
-    private void apply(InternalRaftRequest request, Completion<? super InternalRaftRequest> completion) {
+    private void apply(InternalRaftRequest request, Completion<StoreResponse> completion) {
         try {
             if (request.hasAuthUserAdd()) {
                 users.addUser(request.getAuthUserAdd());
@@ -54,7 +55,7 @@ class InitialRootTest {
             } else {
                 users.enable();
             }
-            completion.complete(request);
+            completion.complete(StoreResponse.of(request));
         } catch (AuthException e) {
             completion.fail(EtcdError.USER_EXISTS);
         }

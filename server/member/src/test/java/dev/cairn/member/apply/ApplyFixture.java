@@ -3,7 +3,6 @@ package dev.cairn.member.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
@@ -25,6 +24,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -102,7 +102,7 @@ final class ApplyFixture implements AutoCloseable {
                 () -> {},
                 () -> {},
                 () -> 0);
-        Completion<MessageLite> proposer = Completion.of(this::receive, this::receive);
+        Completion<StoreResponse> proposer = Completion.of(result -> receive(result.message()), this::receive);
         applier = new Applier(
                 store,
                 lessor,

@@ -2,10 +2,10 @@ package dev.cairn.member.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
@@ -33,7 +33,7 @@ class NoSpaceAlarmReleaseTest {
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final Alarms alarms = new Alarms(store);
     private final List<AlarmRequest> proposed = new ArrayList<>();
-    private final List<Completion<MessageLite>> waiting = new ArrayList<>();
+    private final List<Completion<StoreResponse>> waiting = new ArrayList<>();
     private long inUse;
     private long second;
     private BackendQuota quota = new BackendQuota(LIMIT, () -> inUse);
@@ -44,7 +44,7 @@ class NoSpaceAlarmReleaseTest {
         return new NoSpaceAlarmRelease(quota, alarms, this::propose, SELF, 0);
     }
 
-    private void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    private void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         proposed.add(request.getAlarm());
         waiting.add(completion);
     }
@@ -100,7 +100,7 @@ class NoSpaceAlarmReleaseTest {
         after(1, 100);
         assertThat(proposed).hasSize(2);
         alarms.deactivate(SELF, AlarmType.NOSPACE);
-        waiting.get(1).complete(AlarmResponse.getDefaultInstance());
+        waiting.get(1).complete(StoreResponse.of(AlarmResponse.getDefaultInstance()));
         after(10, 100);
         assertThat(proposed).hasSize(2);
     }

@@ -1,6 +1,5 @@
 package dev.cairn.member.apply;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
@@ -9,6 +8,7 @@ import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.NoLeaseKeys;
 import dev.cairn.member.thread.NanoClock;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.time.Duration;
@@ -23,7 +23,7 @@ public final class PlainApplier {
             MvccStore store,
             Lessor lessor,
             ClusterChanges cluster,
-            LongFunction<@Nullable Completion<MessageLite>> proposers) {
+            LongFunction<@Nullable Completion<StoreResponse>> proposers) {
         AuthApplier auth = new AuthApplier(
                 new AuthStore(store, UserTokens.STATELESS),
                 new RequestAuthorizer(new NoLeaseKeys()),

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -20,7 +21,7 @@ class StoreAdmissionTest {
 
     private final ApplyFixture member = new ApplyFixture();
     private final List<InternalRaftRequest.Builder> proposed = new ArrayList<>();
-    private final List<Completion<MessageLite>> pending = new ArrayList<>();
+    private final List<Completion<StoreResponse>> pending = new ArrayList<>();
     private final List<EtcdError> refusals = new ArrayList<>();
     private final StoreAdmission admission = new StoreAdmission(
             new BackendQuota(1000, () -> member.bytesInUse),
@@ -91,7 +92,7 @@ class StoreAdmissionTest {
 
     private void assertRefusedAfterAlarm() {
         assertThat(refusals).isEmpty();
-        pending.get(0).complete((MessageLite) member.apply(proposed.get(0)));
+        pending.get(0).complete(StoreResponse.of((MessageLite) member.apply(proposed.get(0))));
         assertThat(member.alarms.isActive(SELF, AlarmType.NOSPACE)).isTrue();
         assertThat(refusals).containsExactly(EtcdError.NO_SPACE);
     }

@@ -3,10 +3,10 @@ package dev.cairn.member.compact;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.thread.Duty;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -75,7 +75,7 @@ class CompactionScheduleTest {
         }
 
         @Override
-        public void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+        public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
             int call = calls.size() + 1;
             String outcome = "ok";
             if (row.failEvery > 0 && call % row.failEvery == 0) {
@@ -85,7 +85,7 @@ class CompactionScheduleTest {
             }
             calls.add(step + ":" + request.getCompaction().getRevision() + ":" + outcome);
             switch (outcome) {
-                case "ok" -> completion.complete(CompactionResponse.getDefaultInstance());
+                case "ok" -> completion.complete(StoreResponse.of(CompactionResponse.getDefaultInstance()));
                 case "compacted" -> completion.fail(EtcdError.COMPACTED);
                 default -> completion.fail(EtcdError.TIMEOUT);
             }
@@ -133,7 +133,7 @@ class CompactionScheduleTest {
 
     @Test
     void shouldWaitForTheAnswerBeforeTheNextSample() {
-        List<Completion<MessageLite>> waiting = new ArrayList<>();
+        List<Completion<StoreResponse>> waiting = new ArrayList<>();
         Proposer log = (request, completion) -> waiting.add(completion);
         int[] woken = {0};
         AutoCompaction duty = new AutoCompaction(
@@ -145,7 +145,7 @@ class CompactionScheduleTest {
         assertEquals(1, waiting.size());
         assertEquals(Long.MAX_VALUE, duty.nextDeadlineNanos());
         assertEquals(0, duty.doWork(500 * second));
-        waiting.get(0).complete(CompactionResponse.getDefaultInstance());
+        waiting.get(0).complete(StoreResponse.of(CompactionResponse.getDefaultInstance()));
         assertEquals(1, woken[0]);
         assertEquals(1, duty.doWork(501 * second));
         assertEquals(502 * second, duty.nextDeadlineNanos());

@@ -2,9 +2,9 @@ package dev.cairn.member.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.MessageLite;
 import dev.cairn.lease.LeaseLimits;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
@@ -20,7 +20,7 @@ class LeaseExpiryTest {
     private boolean hasQuorum = true;
     private long term = 1;
     private int wakes;
-    private final Deque<Completion<MessageLite>> proposed = new ArrayDeque<>();
+    private final Deque<Completion<StoreResponse>> proposed = new ArrayDeque<>();
     private final LeaseExpiry expiry = new LeaseExpiry(
             LeaseLimits.DEFAULT,
             /* checkpointsLast= */ false,
@@ -85,7 +85,7 @@ class LeaseExpiryTest {
     @Test
     void shouldAbandonRevocationsWhenLeadershipIsLost() {
         startRound();
-        Completion<MessageLite> waiting = proposed.element();
+        Completion<StoreResponse> waiting = proposed.element();
         assertThat(waiting.isAbandoned()).isFalse();
         term = LeaseRole.NO_TERM;
         assertThat(waiting.isAbandoned()).as("it would be forwarded").isTrue();
@@ -106,11 +106,11 @@ class LeaseExpiryTest {
 
     private void settle(int count) {
         for (int i = 0; i < count; i++) {
-            proposed.remove().complete(LeaseRevokeResponse.getDefaultInstance());
+            proposed.remove().complete(StoreResponse.of(LeaseRevokeResponse.getDefaultInstance()));
         }
     }
 
-    private void propose(InternalRaftRequest.Builder request, Completion<MessageLite> completion) {
+    private void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         proposed.add(completion);
     }
 }

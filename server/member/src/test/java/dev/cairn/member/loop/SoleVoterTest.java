@@ -219,7 +219,7 @@ class SoleVoterTest {
     void shouldNotProposeAbandonedRequests() throws IOException {
         proposals.propose(
                 InternalRaftRequest.newBuilder().setPut(PutRequest.getDefaultInstance()),
-                Completion.of(answer -> answers.add((PutResponse) answer), errors::add, () -> true));
+                Completion.of(answer -> answers.add((PutResponse) answer.message()), errors::add, () -> true));
         settle();
 
         assertThat(errors).containsExactly(EtcdError.REQUEST_CANCELED);
@@ -532,7 +532,7 @@ class SoleVoterTest {
                 .build();
         proposals.propose(
                 InternalRaftRequest.newBuilder().setPut(put),
-                Completion.of(answer -> answers.add((PutResponse) answer), errors::add));
+                Completion.of(answer -> answers.add((PutResponse) answer.message()), errors::add));
     }
 
     private <T> Completion<T> collecting(List<T> granted) {

@@ -4,8 +4,8 @@ import static dev.cairn.member.loop.PairedMember.fromOther;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.raft.message.ConfChangeType;
@@ -190,7 +190,7 @@ class WaitingProposalsTest {
     private void proposeAsLeader() {
         member.loops.proposals.propose(InternalRaftRequest.newBuilder(), new Completion<>() {
             @Override
-            public void complete(MessageLite applied) {
+            public void complete(StoreResponse applied) {
                 throw new AssertionError("applied");
             }
 

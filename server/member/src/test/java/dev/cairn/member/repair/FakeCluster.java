@@ -16,6 +16,7 @@ import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.MemoryTables;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AlarmResponse;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -86,7 +87,7 @@ final class FakeCluster implements RaftGroup, PeerActivity, MemberStatus, Replac
     Replacements.Parts parts(Cluster member, ReadGate reads, String... flags) {
         Proposer disarms = (request, completion) -> proposed.add(() -> {
             alarmsOf(request.getAlarm().getMemberID()).remove(request.getAlarm().getAlarm());
-            completion.complete(AlarmResponse.getDefaultInstance());
+            completion.complete(StoreResponse.of(AlarmResponse.getDefaultInstance()));
         });
         return new Replacements.Parts(
                 config(flags),

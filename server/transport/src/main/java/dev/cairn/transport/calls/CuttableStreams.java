@@ -1,5 +1,6 @@
 package dev.cairn.transport.calls;
 
+import dev.cairn.http2.WireMessage;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -67,7 +68,9 @@ public final class CuttableStreams {
 
         @Override
         public void sendMessage(R message) {
-            if (!ended.get()) {
+            if (ended.get()) {
+                WireMessage.discard(message);
+            } else {
                 super.sendMessage(message);
             }
         }

@@ -1,5 +1,6 @@
 package dev.cairn.transport.calls;
 
+import dev.cairn.http2.WireMessage;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.IOException;
@@ -22,9 +23,10 @@ public final class Response<R> {
     /** @param expected the same method with the generated type of its response */
     public <S> Response(MethodDescriptor<?, S> sentAs, S sent, MethodDescriptor<?, R> expected) {
         this.expected = expected;
+        Object generated = WireMessage.unwrap(sent);
         this.message = expected.getResponseMarshaller() instanceof MethodDescriptor.ReflectableMarshaller<R> known
-                        && known.getMessageClass().isInstance(sent)
-                ? known.getMessageClass().cast(sent)
+                        && known.getMessageClass().isInstance(generated)
+                ? known.getMessageClass().cast(generated)
                 : null;
         this.encoded = message == null ? sentAs.streamResponse(sent) : InputStream.nullInputStream();
     }
@@ -64,11 +66,6 @@ public final class Response<R> {
         throw Status.RESOURCE_EXHAUSTED
                 .withDescription("response larger than max (" + length + " vs. " + bytesMax + ")")
                 .asRuntimeException();
-    }
-
-    /** For a response that goes to nobody. */
-    public static <S> void discard(MethodDescriptor<?, S> sentAs, S sent) {
-        new Response<>(sentAs, sent, sentAs).discard();
     }
 
     public void discard() {

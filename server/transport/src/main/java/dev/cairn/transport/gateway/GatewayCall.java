@@ -4,8 +4,8 @@ import com.google.protobuf.Message;
 import dev.cairn.http2.ConnectionMemory;
 import dev.cairn.http2.ResponsePermits;
 import dev.cairn.http2.ServedCall;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.transport.calls.CallAttributes;
-import dev.cairn.transport.calls.Response;
 import dev.cairn.transport.http.HttpConnection;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -318,7 +318,7 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
         unsent.incrementAndGet();
         boolean taken = onLoop(() -> {
             if (!isOpen()) {
-                Response.discard(getMethodDescriptor(), message);
+                WireMessage.discard(message);
             }
             whileOpen(() -> {
                 wasReady = false;
@@ -329,7 +329,7 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
             pump();
         });
         if (!taken) {
-            Response.discard(getMethodDescriptor(), message);
+            WireMessage.discard(message);
         }
     }
 
@@ -345,7 +345,7 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
 
     /** Writes a response. If the service sends it as encoded bytes, these are decoded again. */
     private void forward(S message) {
-        if (message instanceof Message known && known.getSerializedSize() <= WHOLE_BYTES_MAX) {
+        if (WireMessage.unwrap(message) instanceof Message known && known.getSerializedSize() <= WHOLE_BYTES_MAX) {
             countResponse(known.getSerializedSize());
             output.message(known);
             return;
@@ -392,8 +392,9 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
     }
 
     private @Nullable InputStream preview(S message, InputStream encoded) {
-        if (encoded instanceof Previewable previewable) {
-            return previewable.preview();
+        WireMessage.Sharing shared = encoded instanceof WireMessage wire ? wire.sharing() : null;
+        if (shared != null) {
+            return shared.preview();
         }
         return message instanceof Message && !typedMethod.getType().serverSendsOneMessage()
                 ? getMethodDescriptor().streamResponse(message)

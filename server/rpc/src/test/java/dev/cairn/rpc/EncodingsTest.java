@@ -10,7 +10,7 @@ import java.io.InputStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TimeToLiveMarshallerTest {
+class EncodingsTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 5000})
     void shouldEncodeLikeTheGeneratedClasses(int keys) throws IOException {
@@ -22,7 +22,7 @@ class TimeToLiveMarshallerTest {
         for (int i = 0; i < keys; i++) {
             response.addKeys(ByteString.copyFromUtf8("k".repeat(i % 300) + i));
         }
-        try (InputStream written = TimeToLiveMarshaller.METHOD.streamResponse(response.build())) {
+        try (InputStream written = Encodings.TIME_TO_LIVE.streamResponse(response.build())) {
             assertThat(written.readAllBytes()).isEqualTo(response.build().toByteArray());
         }
     }

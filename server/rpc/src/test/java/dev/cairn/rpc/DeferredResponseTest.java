@@ -1,24 +1,24 @@
-package dev.cairn.member.api;
+package dev.cairn.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.http2.WireMessage;
+import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
-import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest.SortOrder;
 import dev.cairn.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.cairn.proto.etcdserverpb.RequestOp;
-import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.testing.Seed;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -148,49 +148,50 @@ class DeferredResponseTest {
     }
 
     @Test
-    void shouldEqualTheResponseKeptInMemory() throws KvException {
+    void shouldEqualTheResponseKeptInMemory() throws Exception {
         int stored = 0;
         for (int round = 0; round < 600; round++) {
             writeAndCompact();
-            MessageLite response;
+            StoreResponse response;
             MessageLite expected;
-            switch (random.nextInt(3)) {
+            switch (random.nextInt(4)) {
                 case 0 -> {
                     DeleteRangeRequest delete = delete();
                     expected = whole.deleteRange(delete);
-                    response = store.deleteRange(delete, KEPT, DeferredResponse::of);
+                    response = store.deleteRange(delete, KEPT);
                     applied();
                 }
                 case 1 -> {
                     TxnRequest txn = txn(0, true);
                     expected = whole.readTxn(txn);
-                    response = store.readTxn(txn, KEPT, MvccStore.UNSLICED, DeferredResponse::of);
+                    response = store.readTxn(txn, KEPT, MvccStore.UNSLICED);
+                }
+                case 2 -> {
+                    PutRequest put = put();
+                    expected = whole.put(put);
+                    response = store.put(put, KEPT);
+                    applied();
                 }
                 default -> {
                     TxnRequest txn = txn(0, false);
                     expected = whole.txn(txn);
-                    response = store.txn(txn, KEPT, DeferredResponse::of);
+                    response = store.txn(txn, KEPT);
                     applied();
                 }
             }
-            if (response instanceof DeferredResponse later) {
-                stored++;
-                writeAndCompact();
-                response = withHeader(later);
+            try (WireMessage message = KvResponses.of(new ResponseHeaders(0, 0, () -> 0, () -> 0), response)) {
+                if (!response.deferred().isEmpty()) {
+                    stored++;
+                    writeAndCompact();
+                }
+                assertThat(expected.getParserForType().parseFrom(message))
+                        .as("seed %d round %d", seed, round)
+                        .isEqualTo(expected);
             }
-            assertThat(response).as("seed %d round %d", seed, round).isEqualTo(expected);
         }
+        assertThat(store.responseMemory().used()).isZero();
         assertThat(stored).as("seed %d", seed).isGreaterThan(100);
         assertThat(store.hashKv(0).hash()).isEqualTo(whole.hashKv(0).hash());
-    }
-
-    private static MessageLite withHeader(DeferredResponse response) {
-        ResponseHeader header =
-                ResponseHeader.newBuilder().setRevision(response.revision()).build();
-        MessageLite.Builder message = response.toBuilder();
-        return message instanceof TxnResponse.Builder txn
-                ? txn.setHeader(header).build()
-                : ((DeleteRangeResponse.Builder) message).setHeader(header).build();
     }
 
     @Test

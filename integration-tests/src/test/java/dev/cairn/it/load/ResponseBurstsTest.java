@@ -1,0 +1,143 @@
+package dev.cairn.it.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.ByteString;
+import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RequestOp;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Goal: clients that read all the time get each response of a burst that is several times the member's heap, and no
+ * memory stays counted afterwards.
+ */
+@Timeout(180)
+class ResponseBurstsTest {
+    private static final int CALLS = 250;
+    private static final int VALUE_BYTES = 1_000_000;
+    private static final ByteString VALUE = ByteString.copyFromUtf8("v".repeat(VALUE_BYTES));
+
+    /** The key of the v2 file "/large". */
+    private static final ByteString KEY = ByteString.copyFromUtf8("/_cairn/v2/keys/large");
+
+    @TempDir
+    static Path directory;
+
+    private static ServerProcess server;
+    private static ManagedChannel channel;
+
+    @BeforeAll
+    static void start() {
+        server = ServerProcess.prepare(Programs.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx100m"));
+        server.start();
+        channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
+        KVGrpc.newBlockingStub(channel).put(put(KEY, VALUE).build());
+    }
+
+    @AfterAll
+    static void stop() {
+        channel.shutdownNow();
+        server.close();
+    }
+
+    @AfterEach
+    void assertIdle() {
+        server.await(
+                "an empty account of responses",
+                Duration.ofSeconds(60),
+                () -> server.page("/metrics").contains("cairn_memory_used_bytes{account=\"responses\"} 0\n"));
+    }
+
+    private static PutRequest.Builder put(ByteString key, ByteString value) {
+        return PutRequest.newBuilder().setKey(key).setValue(value);
+    }
+
+    /** Keeps only the length of each response. */
+    private static <R> void assertAllAnswered(Supplier<ListenableFuture<R>> call, ToIntFunction<R> length)
+            throws Exception {
+        List<ListenableFuture<Integer>> lengths = Stream.generate(call)
+                .limit(CALLS)
+                .map(each -> Futures.transform(each, length::applyAsInt, MoreExecutors.directExecutor()))
+                .toList();
+        assertThat(Futures.allAsList(lengths).get()).allMatch(bytes -> bytes > VALUE_BYTES);
+    }
+
+    @Test
+    void shouldAnswerEachWriteThatReadsALargeValue() throws Exception {
+        TxnRequest txn = TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put(ByteString.copyFromUtf8("other"), KEY)))
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestRange(RangeRequest.newBuilder().setKey(KEY)))
+                .build();
+        assertAllAnswered(() -> KVGrpc.newFutureStub(channel).txn(txn), TxnResponse::getSerializedSize);
+    }
+
+    @Test
+    void shouldAnswerEachV2Read() throws Exception {
+        HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        HttpRequest get = HttpRequest.newBuilder(URI.create(server.clientUrl() + "/v2/keys/large"))
+                .build();
+        var responses = Stream.generate(() -> client.sendAsync(get, HttpResponse.BodyHandlers.discarding()))
+                .limit(CALLS)
+                .toList();
+        assertThat(responses).allMatch(response -> response.join().statusCode() == 200);
+    }
+
+    @Test
+    void shouldReleaseRangeStreamsThatAreCancelledWhileTheyWait() {
+        for (int first = 0; first < 12_000; first += 100) {
+            TxnRequest.Builder puts = TxnRequest.newBuilder();
+            for (int i = first; i < first + 100; i++) {
+                puts.addSuccessBuilder()
+                        .setRequestPut(put(ByteString.copyFromUtf8("n/%0500d".formatted(i)), ByteString.EMPTY));
+            }
+            KVGrpc.newBlockingStub(channel).txn(puts.build());
+        }
+        RangeRequest names = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("n/"))
+                .setRangeEnd(ByteString.copyFromUtf8("n0"))
+                .setLimit(-1)
+                .setKeysOnly(true)
+                .build();
+        for (int round = 0; round < 20; round++) {
+            ManagedChannel leaving = NettyChannelBuilder.forTarget(server.target())
+                    .usePlaintext()
+                    .build();
+            // These iterators read nothing, so most streams wait for the memory of the others.
+            Stream.generate(() -> KVGrpc.newBlockingStub(leaving).rangeStream(names))
+                    .limit(12)
+                    .forEach(unread -> {});
+            KVGrpc.newBlockingStub(leaving)
+                    .range(names.toBuilder().setCountOnly(true).build());
+            leaving.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package dev.cairn.mvcc.range;
+
+import com.google.protobuf.MessageLite;
+import java.util.Map;
+
+/**
+ * A response, and those of its key-values that are still in the store. Whoever receives it sends or closes them.
+ *
+ * @param message the response without those key-values
+ * @param deferred the lists of key-values, by the identity of the messages in the response that they belong to. Each is
+ *     written after the other fields of its message. Only puts, deletions and transactions have any
+ */
+public record StoreResponse(MessageLite message, Map<MessageLite, DeferredRange> deferred) implements AutoCloseable {
+    /** A response that is in memory as a whole. */
+    public static StoreResponse of(MessageLite message) {
+        return new StoreResponse(message, Map.of());
+    }
+
+    /** The length of the encoded response. It omits the growth of the lengths that precede embedded messages. */
+    public long estimatedSize() {
+        return message.getSerializedSize()
+                + deferred.values().stream()
+                        .mapToLong(DeferredRange::encodedBytes)
+                        .sum();
+    }
+
+    @Override
+    public void close() {
+        deferred.values().forEach(DeferredRange::close);
+    }
+}

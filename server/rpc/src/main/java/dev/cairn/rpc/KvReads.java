@@ -1,0 +1,198 @@
+package dev.cairn.rpc;
+
+import dev.cairn.auth.AuthInfo;
+import dev.cairn.auth.Operation;
+import dev.cairn.http2.ResponsePermits;
+import dev.cairn.http2.WireMessage;
+import dev.cairn.member.access.Access;
+import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.member.thread.FairReads;
+import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.range.RangeResult;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
+import io.grpc.Context;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+
+/**
+ * Serves the reads of {@code KV}. Thread-safe; no call blocks. Each read takes these steps, and may wait at each:
+ *
+ * <ol>
+ *   <li>The read gate, unless it is serializable.
+ *   <li>The caller's permission.
+ *   <li>The store. A short read runs at once, and a long one on the readers' threads, in its connection's turn. One
+ *       that finds no memory repeats this step.
+ *   <li>Room to send the response. A response without it is dropped, and the read repeats from the second step.
+ * </ol>
+ */
+final class KvReads {
+    /**
+     * The size of the part of a response that is kept in memory. The rest is read from the store when the client takes
+     * it. The limit is smaller than what a connection writes at once, so that this memory is usually released before
+     * the next garbage collection. Otherwise, with many clients, it would be most of what is promoted to the old
+     * generation.
+     */
+    private static final long KEPT_BYTES_MAX = 32 << 10;
+
+    private final MvccStore store;
+    private final ReadGate gate;
+    private final Access access;
+    private final ResponseHeaders headers;
+    private final FairReads readers;
+    private final WaitingReads waiting;
+    private final long requestBytesMax;
+
+    KvReads(
+            MvccStore store,
+            ReadGate gate,
+            Access access,
+            ResponseHeaders headers,
+            FairReads readers,
+            WaitingReads waiting,
+            long requestBytesMax) {
+        this.store = store;
+        this.gate = gate;
+        this.access = access;
+        this.headers = headers;
+        this.readers = readers;
+        this.waiting = waiting;
+        this.requestBytesMax = requestBytesMax;
+    }
+
+    void range(RangeRequest request, StreamObserver<WireMessage> call) {
+        new Read(call) {
+            @Override
+            void authorize() {
+                access.check(Operation.RANGE, request, caller.credentials(), this);
+            }
+
+            @Override
+            boolean isShort() {
+                return store.isShort(request);
+            }
+
+            @Override
+            void read(AuthInfo who, Runnable endSlice) throws KvException {
+                RangeResult result = store.range(request, KEPT_BYTES_MAX, endSlice);
+                send(who, KvResponses.range(headers.header(result.revision()), result));
+            }
+        }.start(request.getSerializable());
+    }
+
+    /** Serves a transaction that consists only of compares and ranges. */
+    void txn(TxnRequest request, StreamObserver<WireMessage> call) {
+        new Read(call) {
+            @Override
+            void authorize() {
+                access.checkReadOnly(request, caller.credentials(), this);
+            }
+
+            @Override
+            boolean isShort() {
+                return store.isShort(request);
+            }
+
+            @Override
+            void read(AuthInfo who, Runnable endSlice) throws KvException {
+                send(who, KvResponses.of(headers, store.readTxn(request, KEPT_BYTES_MAX, endSlice)));
+            }
+        }.start(RequestChecks.isSerializable(request));
+    }
+
+    /** Reads one chunk at a time on the event loop, whenever the transport is ready. */
+    void rangeStream(RangeRequest request, ServerCallStreamObserver<WireMessage> call) {
+        RangeStreamCall stream = RangeStreamCall.open(request, call, headers, requestBytesMax, waiting);
+        new Read(call) {
+            @Override
+            void authorize() {
+                access.check(Operation.RANGE_STREAM, request, caller.credentials(), this);
+            }
+
+            @Override
+            boolean isShort() {
+                return true;
+            }
+
+            @Override
+            void read(AuthInfo who, Runnable endSlice) throws KvException {
+                stream.start(store.rangeStream(request, KEPT_BYTES_MAX), () -> access.isStale(who));
+            }
+        }.start(request.getSerializable());
+    }
+
+    /** One read. It is created in the context of its call, and is completed by the check of the permission. */
+    private abstract class Read extends Calls.Forwarding<AuthInfo> {
+        final Caller caller = Caller.current();
+        private final StreamObserver<WireMessage> call;
+
+        /** After a wait for room, the context that has the permit. */
+        private Context context = Context.current();
+
+        Read(StreamObserver<WireMessage> call) {
+            super(call);
+            this.call = call;
+        }
+
+        abstract void authorize();
+
+        abstract boolean isShort();
+
+        /** @param endSlice lets other reads run; the store calls it between two slices of a long read */
+        abstract void read(AuthInfo who, Runnable endSlice) throws KvException;
+
+        final void start(boolean serializable) {
+            if (serializable) {
+                authorize();
+                return;
+            }
+            gate.await(new Calls.Forwarding<Long>(call) {
+                @Override
+                public void complete(Long index) {
+                    authorize();
+                }
+            });
+        }
+
+        @Override
+        public final void complete(AuthInfo who) {
+            Calls.run(call, () -> {
+                if (isShort()) {
+                    attempt(who, MvccStore.UNSLICED);
+                } else {
+                    Calls.runOn(readers.of(caller.connection()), call, context, () -> attempt(who, readers::endSlice));
+                }
+            });
+        }
+
+        private void attempt(AuthInfo who, Runnable endSlice) {
+            try {
+                read(who, endSlice);
+            } catch (KvException e) {
+                waiting.retryOrRefuse(call, caller.connection(), e, () -> read(who, readers::endSlice));
+            }
+        }
+
+        /** Sends the response, unless the permissions have changed since they were checked. */
+        final void send(AuthInfo who, WireMessage response) {
+            // The first test spares an ordinary get the task for a retry.
+            if (!ResponsePermits.isExempt(response.heldBytes())
+                    && !ResponsePermits.tryAcquire(context, response.heldBytes(), this::repeat)) {
+                response.close();
+            } else if (access.isStale(who)) {
+                response.close();
+                fail(EtcdError.AUTH_OLD_REVISION);
+            } else {
+                Calls.answer(call, response);
+            }
+        }
+
+        private void repeat() {
+            context = Context.current();
+            Calls.run(call, this::authorize);
+        }
+    }
+}
