@@ -1,5 +1,6 @@
 package dev.cairn.member.loop;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 public final class Proposals implements Proposer {
     /** After this time a request no longer counts towards the window, because it may have been lost. */
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** While more than this is queued, abandoned requests are dropped whenever as much again has arrived. */
+    private static final long SWEEP_BYTES = 1 << 20;
 
     /** Requests of about the same size, which are taken in the order of their arrival and so of their deadlines. */
     private static final class Lane {
@@ -55,8 +60,9 @@ public final class Proposals implements Proposer {
         private final long startNanos;
         private final long deadlineNanos;
 
-        /** Empty once the Raft loop has taken the request, because the queue's bound then no longer covers it. */
-        private ByteString data;
+        /** Null once the request is taken or has failed, because nothing counts its memory then. */
+        @GuardedBy("this")
+        private @Nullable ByteString data;
 
         /** Confined to the Raft loop. */
         private long takenNanos;
@@ -68,6 +74,13 @@ public final class Proposals implements Proposer {
             this.bytes = data.size();
             this.completion = completion;
             this.deadlineNanos = deadlineNanos;
+        }
+
+        /** Returns the encoded request to the first caller, and null to later ones. */
+        synchronized @Nullable ByteString claim() {
+            ByteString claimed = data;
+            data = null;
+            return claimed;
         }
     }
 
@@ -83,6 +96,7 @@ public final class Proposals implements Proposer {
     private final Lane large;
     private final ConcurrentHashMap<Long, Proposal> inFlight = new ConcurrentHashMap<>();
     private final NanoClock clock;
+    private final AtomicLong unsweptBytes = new AtomicLong();
     private volatile boolean stopped;
 
     /**
@@ -141,6 +155,21 @@ public final class Proposals implements Proposer {
         } else if (stopped) {
             fail(id, EtcdError.STOPPED);
         }
+        // The Raft loop may be blocked by the disk, so the callers bound the uncounted memory themselves.
+        if (small.queue.bytes() + large.queue.bytes() > SWEEP_BYTES
+                && unsweptBytes.addAndGet(data.size()) > SWEEP_BYTES) {
+            unsweptBytes.set(0);
+            failAbandoned(now);
+        }
+    }
+
+    /** Drops the queued requests whose callers have given up, because their port no longer counts them. Any thread. */
+    private void failAbandoned(long nowNanos) {
+        for (Proposal waiting : inFlight.values()) {
+            if (waiting.deadlineNanos - nowNanos > 0 && waiting.completion.isAbandoned() && waiting.claim() != null) {
+                fail(waiting.id, EtcdError.REQUEST_CANCELED);
+            }
+        }
     }
 
     /**
@@ -177,11 +206,13 @@ public final class Proposals implements Proposer {
                 fail(next.id, EtcdError.REQUEST_CANCELED);
                 continue;
             }
-            next.takenNanos = nowNanos;
-            lane.taken.add(next);
-            batch.add(next.data);
-            next.data = ByteString.EMPTY;
-            bytes += next.bytes;
+            ByteString data = next.claim();
+            if (data != null) {
+                next.takenNanos = nowNanos;
+                lane.taken.add(next);
+                batch.add(data);
+                bytes += next.bytes;
+            }
         }
     }
 
@@ -203,13 +234,8 @@ public final class Proposals implements Proposer {
     void expire(long nowNanos) {
         expireTaken(small, nowNanos);
         expireTaken(large, nowNanos);
-        if (small.taken.isEmpty() && large.taken.isEmpty() && hasQueued()) {
-            // Nothing can be proposed at present.
-            for (Proposal waiting : inFlight.values()) {
-                if (waiting.completion.isAbandoned() && waiting.deadlineNanos - nowNanos > 0) {
-                    fail(waiting.id, EtcdError.REQUEST_CANCELED);
-                }
-            }
+        if (hasQueued()) {
+            failAbandoned(nowNanos);
         }
         expireQueued(small, nowNanos);
         expireQueued(large, nowNanos);
@@ -233,6 +259,7 @@ public final class Proposals implements Proposer {
 
     /** Also removes settled requests, which must not fill the queue until there is a leader again. */
     private void expireQueued(Lane lane, long nowNanos) {
+        lane.queue.removeIf(this::isSettled);
         Proposal oldest;
         while (isOver(lane.queue.peek(), nowNanos) && (oldest = lane.queue.poll()) != null) {
             // The request is certainly not in the log. After the TIMEOUT of one that was taken, it may still be
@@ -279,6 +306,7 @@ public final class Proposals implements Proposer {
     private void fail(long id, EtcdError error) {
         Proposal proposal = inFlight.remove(id);
         if (proposal != null) {
+            proposal.claim();
             proposal.completion.fail(error);
         }
     }

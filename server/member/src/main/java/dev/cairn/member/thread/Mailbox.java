@@ -1,8 +1,10 @@
 package dev.cairn.member.thread;
 
+import java.util.Iterator;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +83,17 @@ public final class Mailbox<T> implements QueueView {
             forget(item);
         }
         return removed;
+    }
+
+    /** Removes the items that match. Only the loop may call this, and only if no thread withdraws items. */
+    public void removeIf(Predicate<T> matches) {
+        for (Iterator<T> each = items.iterator(); each.hasNext(); ) {
+            T item = each.next();
+            if (matches.test(item)) {
+                each.remove();
+                forget(item);
+            }
+        }
     }
 
     private void forget(T item) {

@@ -8,6 +8,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;
@@ -184,6 +185,28 @@ class WaitingProposalsTest {
 
         member.receive(fromOther(MessageType.HEARTBEAT, TERM + 2));
         assertThat(sentIn(MessageType.PROP)).hasSize(1);
+    }
+
+    @Test
+    void shouldDropAbandonedRequestsBehindOneThatStillWaits() throws IOException {
+        Proposals proposals = member.loops.proposals;
+        PutRequest put = PutRequest.newBuilder()
+                .setValue(ByteString.copyFrom(new byte[100_000]))
+                .build();
+        proposals.propose(InternalRaftRequest.newBuilder().setPut(put), Completion.of(applied -> {}, errors::add));
+        for (int i = 0; i < 100; i++) {
+            proposals.propose(
+                    InternalRaftRequest.newBuilder().setPut(put),
+                    Completion.of(applied -> {}, error -> {}, () -> true));
+        }
+        assertThat(proposals.pending()).as("while the Raft loop does not run").isLessThan(15);
+
+        member.tick(1);
+
+        assertThat(proposals.largeQueue().size()).isOne();
+        member.receive(fromOther(MessageType.HEARTBEAT, TERM));
+        assertThat(sentIn(MessageType.PROP)).hasSize(1);
+        assertThat(errors).isEmpty();
     }
 
     /** Proposes a request that is valid only while the member leads, like the revocation of an expired lease. */
