@@ -11,9 +11,13 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.process.SlowRelay;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.testing.Ports;
+import io.grpc.stub.StreamObserver;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -191,7 +196,36 @@ class ClusterTest {
                     .untilAsserted(
                             () -> assertThat(group.values(leader, "brief")).isEmpty());
             assertThat(group.values(leader, "leased")).isEqualTo(List.of("v"));
+            assertAnswersThousandsOfStreams(group.client((group.awaitLeader() + 1) % 3));
         }
+    }
+
+    /** That is far more than the requests that a follower has in flight to its leader, or can queue for a thread. */
+    private static void assertAnswersThousandsOfStreams(Client follower) {
+        LeaseKeepAliveRequest renewal =
+                LeaseKeepAliveRequest.newBuilder().setID(follower.grant(600)).build();
+        AtomicInteger silent = new AtomicInteger(3000);
+        for (int i = silent.get(); i > 0; i--) {
+            StreamObserver<LeaseKeepAliveRequest> stream = LeaseGrpc.newStub(follower.channel())
+                    .leaseKeepAlive(new StreamObserver<>() {
+                        @Override
+                        public void onNext(LeaseKeepAliveResponse renewed) {}
+
+                        /** A slow machine may time out. The client then opens another stream. */
+                        @Override
+                        public void onError(Throwable failure) {
+                            silent.decrementAndGet();
+                        }
+
+                        @Override
+                        public void onCompleted() {
+                            silent.decrementAndGet();
+                        }
+                    });
+            stream.onNext(renewal);
+            stream.onCompleted();
+        }
+        await().atMost(Group.LIMIT).untilAsserted(() -> assertThat(silent).hasValue(0));
     }
 
     @Test

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends lease requests of this member's clients to the leader, where {@link LeaseForwarding} handles them. Retries with
- * the current leader until the request times out. Thread-safe; never blocks. The number of requests in flight is
- * bounded by {@link PeerClient}.
+ * the current leader until the request times out. Thread-safe; never blocks. {@link LeaderRequests} bounds the
+ * requests in flight.
  */
 final class ForwardedLeases implements LeaderLessor {
     private static final int OK = 200;
@@ -114,6 +114,13 @@ final class ForwardedLeases implements LeaderLessor {
         LeaseRequest(String path, byte[] body, Completion<V> completion) {
             requests.super(path, Map.of("Content-Type", "application/protobuf"), body, completion);
             this.completion = completion;
+        }
+
+        abstract void serveLocally();
+
+        @Override
+        Runnable localService() {
+            return this::serveLocally;
         }
 
         abstract V unknown();

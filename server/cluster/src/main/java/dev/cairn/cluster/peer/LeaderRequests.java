@@ -1,5 +1,7 @@
 package dev.cairn.cluster.peer;
 
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.membership.Cluster;
@@ -7,7 +9,9 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.EtcdError;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -18,9 +22,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends requests to the leader, and gives each up as soon as this member knows another leader. A leader that is frozen
  * or cut off neither answers nor closes the connection. Thread-safe; never blocks.
+ *
+ * <p>Each request in flight takes a connection. The others wait in the order of their arrival. Each of them belongs to
+ * an open call, so the transport bounds their number.
  */
 final class LeaderRequests {
     private static final long RETRY_MILLIS = 50;
+
+    /** Below the limit of {@link PeerClient}, which has other users too. */
+    private static final int IN_FLIGHT_MAX = 224;
 
     private final Cluster cluster;
     private final MemberStatus status;
@@ -28,6 +38,16 @@ final class LeaderRequests {
     private final ScheduledExecutorService timer;
     private final Executor executor;
     private final Duration timeout;
+    private final Object lock = new Object();
+
+    @GuardedBy("lock")
+    private final Queue<Request> waiting = new ArrayDeque<>();
+
+    @GuardedBy("lock")
+    private int inFlight;
+
+    /** Keeps a run of requests that end at once from nesting. */
+    private final Executor successors = MoreExecutors.newSequentialExecutor(Runnable::run);
 
     /**
      * @param timer not the JDK's, whose one thread an embedding application may block
@@ -66,28 +86,52 @@ final class LeaderRequests {
         /** Completes or retries the request; or returns false, to try the leader's next URL. Null is for no reply. */
         abstract boolean onReply(String url, PeerClient.@Nullable Reply reply);
 
-        /** This member has become the leader. */
-        void serveLocally() {
-            post(cluster.view().member(cluster.localId()), 0);
+        /** Returns what serves the request if this member has become the leader; null to send it there too. */
+        @Nullable
+        Runnable localService() {
+            return null;
         }
 
         void send() {
+            synchronized (lock) {
+                if (inFlight == IN_FLIGHT_MAX) {
+                    waiting.add(this);
+                    return;
+                }
+                inFlight++;
+            }
+            attempt();
+        }
+
+        /** Runs with one of the places in flight, and passes it on when the attempt has ended. */
+        private void attempt() {
             long leader = status.leader();
+            Runnable local = leader == cluster.localId() ? localService() : null;
             if (System.nanoTime() - deadlineNanos >= 0) {
+                passOn();
                 completion.fail(leader == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
-            } else if (leader == cluster.localId()) {
-                serveLocally();
+            } else if (local != null) {
+                passOn();
+                local.run();
             } else {
                 post(leader == 0 ? null : cluster.view().member(leader), 0);
             }
         }
 
         void retry() {
-            later(() -> executor.execute(this::send));
+            later(() -> {
+                try {
+                    executor.execute(this::send);
+                } catch (RejectedExecutionException e) {
+                    // A request that is dropped here would never be answered.
+                    send();
+                }
+            });
         }
 
         private void post(@Nullable Member leader, int at) {
             if (leader == null || at == leader.peerUrls().size()) {
+                passOn();
                 retry();
                 return;
             }
@@ -96,11 +140,31 @@ final class LeaderRequests {
             CompletableFuture<PeerClient.Reply> exchange = client.exchange("POST", url, path, headers, body, left);
             cancelWhenReplaced(leader.id(), exchange);
             exchange.whenComplete((reply, failure) -> {
-                if (!onReply(url, reply)) {
+                boolean ended = true;
+                try {
+                    ended = onReply(url, reply);
+                } finally {
+                    if (ended) {
+                        passOn();
+                    }
+                }
+                if (!ended) {
                     post(leader, at + 1);
                 }
             });
         }
+    }
+
+    private void passOn() {
+        Request next;
+        synchronized (lock) {
+            next = waiting.poll();
+            if (next == null) {
+                inFlight--;
+                return;
+            }
+        }
+        successors.execute(next::attempt);
     }
 
     private void later(Runnable task) {
