@@ -15,7 +15,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class ReceiveWindows {
     static final int CONNECTION_BYTES = 1 << 20;
-    static final int STREAM_BYTES = Admission.SHORT_BYTES;
+
+    /** The default of the protocol. Clients that cannot split a request rely on it. */
+    static final int STREAM_BYTES = Http2.INITIAL_WINDOW;
 
     /** Enough for the length of a message, and for a small request. */
     static final int NARROW_BYTES = 2048;

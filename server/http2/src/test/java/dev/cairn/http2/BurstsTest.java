@@ -90,6 +90,14 @@ class BurstsTest {
     }
 
     @Test
+    void shouldOfferTheDefaultWindowWhileNothingWaits() throws IOException {
+        try (EchoServer server = new EchoServer(plan);
+                RawClient client = new RawClient(server.port()).greeted()) {
+            assertThat(client.await(Http2.SETTINGS)).contains("0004%08x".formatted(65_535));
+        }
+    }
+
+    @Test
     void shouldWithholdTheWindowOfALongRequestAndServeShortOnesMeanwhile() throws IOException {
         try (EchoServer server = new EchoServer(plan);
                 RawClient client = new RawClient(server.port()).greeted()) {
