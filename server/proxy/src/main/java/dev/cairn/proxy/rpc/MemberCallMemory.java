@@ -7,7 +7,6 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import java.util.Objects;
 
 /**
  * Counts, with each call of a client, the call that the proxy makes to a member for it. The port counts only its own
@@ -21,8 +20,12 @@ final class MemberCallMemory implements ServerInterceptor {
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         ServerCall.Listener<Q> listener = next.startCall(call, headers);
-        Holding held = Objects.requireNonNull(call.getAttributes().get(ConnectionMemory.KEY))
-                .standing();
+        ConnectionMemory memory = call.getAttributes().get(ConnectionMemory.KEY);
+        if (memory == null) {
+            // The transport of grpc-java counts no memory.
+            return listener;
+        }
+        Holding held = memory.standing();
         held.resize(CALL_BYTES);
         return new SimpleForwardingServerCallListener<>(listener) {
             @Override
