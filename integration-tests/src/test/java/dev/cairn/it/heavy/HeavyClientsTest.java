@@ -10,6 +10,7 @@ import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Goal: with 512 MiB or more, Cairn completes every load that etcd completes within the same limit. At any size, it
  * gives no wrong result, loses no lease that etcd keeps, stays within the limit, and serves afterwards. Method: a
  * {@link Load} runs on Cairn. If a client fails, it also runs on etcd, which must {@linkplain Outcome#excuses excuse}
- * that failure. A seed that needs an excuse is reported as skipped, and fails if all of its clients need one.
+ * that failure. A seed that needs an excuse is reported as skipped. It fails if all of its clients need one, or if more
+ * than a fifth of the seeds do.
  *
  * <p>{@code -Dcairn.heavy.loads=N} sets the number of seeds, and {@code -Dcairn.heavy.etcd=true} runs each on etcd too.
  * After a failure, the logs of all processes are kept.
@@ -35,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(1800)
 class HeavyClientsTest {
     private static final int COMPARED_MIB_MIN = 512;
+    private static final AtomicLong EXCUSED = new AtomicLong();
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
@@ -89,6 +92,9 @@ class HeavyClientsTest {
             assertThat(failures)
                     .as("nothing is compared if all clients fail on both, with %s", replay)
                     .hasSizeLessThan(load.clients().size());
+            assertThat(EXCUSED.addAndGet(failures.isEmpty() ? 0 : 1))
+                    .as("loads that were not compared, the last with %s: %s", replay, failures)
+                    .isLessThanOrEqualTo(seeds().count() / 5);
             assumeTrue(failures.isEmpty(), () -> "Not compared, because etcd fails too: " + failures + ", " + replay);
         }
     }
