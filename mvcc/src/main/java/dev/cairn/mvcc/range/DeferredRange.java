@@ -11,15 +11,12 @@ import java.nio.ByteBuffer;
  * response. Used by one thread at a time.
  */
 public abstract sealed class DeferredRange implements AutoCloseable permits DeferredKeyValues, DeferredKeys {
-    /** The maximum number of bytes that {@link #putPrefix} writes. */
-    public static final int PREFIX_BYTES_MAX = 6;
-
     static final byte KEY_VALUE_TAG = RangeResponse.KVS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
     DeferredRange() {}
 
     /** Writes the prefix of a key-value of so many bytes in a {@link RangeResponse}: its tag and its length. */
-    public static void putPrefix(ByteBuffer to, int keyValueBytes) {
+    static void putPrefix(ByteBuffer to, int keyValueBytes) {
         putPrefix(to, KEY_VALUE_TAG, keyValueBytes);
     }
 
