@@ -40,7 +40,7 @@ final class Lease {
     /** Whether a checkpoint was proposed in this term and not cleared since. Written under the lessor's lock. */
     volatile boolean checkpointOffered;
 
-    /** Whether an earlier leader has counted the time, and no renewal has cleared a checkpoint since. Under the lock. */
+    /** Whether the lease predates the promotion, and no renewal has cleared a checkpoint since. Under the lock. */
     boolean inherited;
 
     /** Whether the expiry includes a delay of the promotion. Written under the lessor's lock. */

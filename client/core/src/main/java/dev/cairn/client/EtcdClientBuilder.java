@@ -211,7 +211,8 @@ public final class EtcdClientBuilder {
     /**
      * Returns the client, which connects in the background. Close it when the application ends.
      *
-     * @throws IllegalArgumentException if an endpoint is invalid, a TLS file cannot be used, or no endpoint would use the TLS settings
+     * @throws IllegalArgumentException if an endpoint is invalid, a TLS file cannot be used, or no endpoint would use
+     *     the TLS settings
      */
     public EtcdClient connect() {
         if (endpoints.isEmpty()) {

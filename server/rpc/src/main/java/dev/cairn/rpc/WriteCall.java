@@ -60,11 +60,8 @@ final class WriteCall extends Calls.Forwarding<StoreResponse> {
         Runnable endWait = () -> {
             if (waits.getAndSet(false)) {
                 memory.close();
-                if (context.isCancelled()) {
-                    response.close();
-                } else {
-                    Calls.answer(call, response);
-                }
+                // If the call has ended, this closes the response.
+                Calls.answer(call, response);
             }
         };
         if (ResponsePermits.tryAcquire(context, response.heldBytes(), endWait)) {
