@@ -49,11 +49,11 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,10 +62,8 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -564,30 +562,41 @@ class LostAccessTest {
         assertThat(watch.next()).contains(EtcdError.LOGIN_ENDED_TEXT);
     }
 
+    /** Uses a plain socket, because the JDK's client can miss an end of input that closely follows a message. */
     @Test
     void shouldEndAWatchOnAWebSocket() throws Exception {
         start("simple");
-        StringBuffer received = new StringBuffer();
-        WebSocket.Listener listener = new WebSocket.Listener() {
-            @Override
-            public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence text, boolean last) {
-                received.append(text);
-                socket.request(1);
-                return null;
-            }
-        };
-        WebSocket socket = http.newWebSocketBuilder()
-                .header("Cookie", "token=" + member.login("alice", PASSWORD))
-                .buildAsync(URI.create("ws://127.0.0.1:" + member.clientPort() + "/v3/watch"), listener)
-                .get();
-        socket.sendText("{\"create_request\":{\"key\":\"YQ==\"}}", true).get();
-        await().atMost(LIMIT).until(() -> watchers() == 1 && received.indexOf("created") >= 0);
+        try (Socket socket = new Socket("127.0.0.1", member.clientPort())) {
+            socket.setSoTimeout((int) LIMIT.toMillis());
+            String upgrade =
+                    "GET /v3/watch HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                            + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n"
+                            + "Cookie: token=" + member.login("alice", PASSWORD) + "\r\n\r\n";
+            socket.getOutputStream().write(upgrade.getBytes(StandardCharsets.US_ASCII));
+            readUntil(socket, "\r\n\r\n");
+            byte[] create = "{\"create_request\":{\"key\":\"YQ==\"}}".getBytes(StandardCharsets.US_ASCII);
+            // The header of a final text frame, whose mask of zeros leaves the text as it is.
+            socket.getOutputStream().write(new byte[] {(byte) 0x81, (byte) (0x80 | create.length), 0, 0, 0, 0});
+            socket.getOutputStream().write(create);
+            readUntil(socket, "created");
 
-        deleteUser("alice");
-        put("a", "secret");
+            deleteUser("alice");
+            put("a", "secret");
 
-        await().atMost(LIMIT).until(socket::isInputClosed);
-        assertThat(received).contains(EtcdError.LOGIN_ENDED_TEXT).doesNotContain("events");
+            assertThat(socket.getInputStream().readAllBytes())
+                    .asString(StandardCharsets.ISO_8859_1)
+                    .contains(EtcdError.LOGIN_ENDED_TEXT)
+                    .doesNotContain("events");
+        }
+    }
+
+    private static void readUntil(Socket socket, String text) throws IOException {
+        StringBuilder received = new StringBuilder();
+        while (received.indexOf(text) < 0) {
+            int next = socket.getInputStream().read();
+            assertThat(next).as("the byte after %s", received).isNotNegative();
+            received.append((char) next);
+        }
     }
 
     @Test
