@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * Moves LMDB's reader table from its lock file to anonymous memory. Every read transaction writes to the table, and a
  * write to a mapped file waits while its file system is frozen or its page is written back. The table keeps its address
  * and content, so LMDB protects the pages of readers as before. See
- * docs/internals/decisions/0032-reader-table-in-memory.md.
+ * docs/internals/decisions/0002-store-layout.md#the-reader-table.
  *
  * <p>Linux only. Elsewhere the table stays in the file, which is just as safe. Stateless.
  */
