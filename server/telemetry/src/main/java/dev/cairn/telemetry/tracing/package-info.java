@@ -8,7 +8,7 @@
  *
  * <p>Thread rule: calls put their spans into a bounded queue and never wait; one thread of the library sends them.
  * Spans that do not fit into the queue are dropped. While tracing is off, no class of the library is loaded. For the
- * choice of the library see docs/internals/decisions/0018-tracing.md.
+ * choice of the library see docs/internals/decisions/0017-own-metrics.md#traces.
  */
 @NullMarked
 package dev.cairn.telemetry.tracing;
