@@ -1,5 +1,7 @@
 package dev.cairn.mvcc;
 
+import dev.cairn.memory.ResponseReservation;
+
 /**
  * Thrown when the store refuses a request; nothing was changed. The server's error table gives the status code and text
  * for each reason.
@@ -13,37 +15,29 @@ public final class KvException extends Exception {
         FUTURE_REVISION,
         KEY_NOT_FOUND,
         LEASE_NOT_FOUND,
-        /** See {@link ResponseShare}. */
+        /** See {@link ResponseReservation}. */
         RESPONSE_TOO_LARGE,
         /** See {@code PrefixQuotas}. The message names the prefix and the limit. */
         QUOTA_EXCEEDED,
     }
 
     private final Reason reason;
-    private final long neededBytes;
 
     public KvException(Reason reason) {
         this(reason, reason.name());
     }
 
     public KvException(Reason reason, String message) {
-        this(reason, message, Long.MAX_VALUE);
-    }
-
-    private KvException(Reason reason, String message, long neededBytes) {
         // No stack trace, because this is an expected outcome and not a fault.
         super(message, null, false, false);
         this.reason = reason;
-        this.neededBytes = neededBytes;
     }
 
-    static KvException responseTooLarge(long neededBytes) {
-        return new KvException(Reason.RESPONSE_TOO_LARGE, Reason.RESPONSE_TOO_LARGE.name(), neededBytes);
-    }
-
-    /** The least memory with which the request might succeed; {@link Long#MAX_VALUE} if memory would not help. */
-    public long neededBytes() {
-        return neededBytes;
+    /** Takes more bytes for a response, or throws RESPONSE_TOO_LARGE. */
+    public static void takeOrThrow(ResponseReservation memory, long bytes) throws KvException {
+        if (!memory.tryTake(bytes)) {
+            throw new KvException(Reason.RESPONSE_TOO_LARGE);
+        }
     }
 
     public Reason reason() {

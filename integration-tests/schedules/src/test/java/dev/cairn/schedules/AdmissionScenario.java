@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.http2.ConnectionMemory;
 import dev.cairn.http2.OverloadListener;
 import dev.cairn.http2.PortMemory;
-import dev.cairn.http2.Reservation;
+import dev.cairn.http2.RequestReservation;
 import dev.cairn.memory.MemoryPlan;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +50,7 @@ final class AdmissionScenario {
         loops.forEach(ExecutorService::shutdown);
     }
 
-    private void ask(int request, Reservation reservation, long bytes, boolean cancels, ExecutorService loop) {
+    private void ask(int request, RequestReservation reservation, long bytes, boolean cancels, ExecutorService loop) {
         Runnable serve = () -> {
             ended.add(request);
             loop.execute(reservation::release);

@@ -29,7 +29,6 @@ import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cairn.rpc.Caller;
 import dev.cairn.rpc.LeaseService;
-import dev.cairn.rpc.WaitingReads;
 import dev.cairn.transport.calls.CallAttributes;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -109,7 +108,7 @@ final class ForwardedRenewalsScenario {
                 access,
                 () -> 1,
                 loop,
-                new WaitingReads(store.responseMemory(), loop));
+                store.responseMemory());
     }
 
     private final class Leader implements LeaderLessor {

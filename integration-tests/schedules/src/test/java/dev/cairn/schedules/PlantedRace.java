@@ -129,15 +129,15 @@ enum PlantedRace {
                     Sources.MEMBER + "thread/FairReads.java",
                     "lane.clockNanos += tookNanos;\n            offer(lane);",
                     "if (was) { offer(lane); }")),
-    /** The rounds end although a read has arrived since the last one took the arrivals. */
-    READ_LEFT_WAITING(
+    /** A ticket that was cancelled just before it joined the queue is granted, and nobody releases it. */
+    QUEUED_AFTER_CANCEL(
             Scenario.WAITING_READS,
-            781,
-            "answered reads",
+            1,
+            "reads that ended|bytes in the account",
             new Edit(
-                    "server/rpc/src/main/java/dev/cairn/rpc/WaitingReads.java",
-                    "arrived.clear();",
-                    "arrived.clear(); } synchronized (lock) {")),
+                    "support/runtime/src/main/java/dev/cairn/memory/MemoryQueue.java",
+                    "if (state != State.NEW) {",
+                    "if (false) {")),
     /** Only the pool looks whether a task is cancelled, and the event loop does not look again. */
     CONTINUED_AFTER_CANCEL(
             Scenario.OFFLOAD,
@@ -153,18 +153,15 @@ enum PlantedRace {
             1,
             "requests that ended",
             new Edit(
-                    "server/http2/src/main/java/dev/cairn/http2/Reservation.java",
+                    "server/http2/src/main/java/dev/cairn/http2/RequestReservation.java",
                     "if (state == State.WAITING) {",
                     "if (true) {")),
-    /** A read that was cancelled just before it began to wait gets a turn, and never passes it on. */
-    TURN_AFTER_CANCEL(
-            Scenario.PROXY_TURNS,
+    /** A read that is cancelled just after it has begun to wait keeps its ticket. */
+    READ_AFTER_CANCEL(
+            Scenario.PROXY_READS,
             1,
-            "reads that ended",
-            new Edit(
-                    "server/proxy/src/main/java/dev/cairn/proxy/rpc/ResponseTurns.java",
-                    "if (!ended) {",
-                    "if (true) {")),
+            "reads that ended|bytes in the account",
+            new Edit("server/proxy/src/main/java/dev/cairn/proxy/rpc/ArrivingResponse.java", "awaited.cancel();", "")),
     /** A request sees a renewal of its lease in flight, which ends before the request joins those that wait. */
     FORGOTTEN_RENEWAL(
             Scenario.PROXY_RENEWALS,

@@ -5,6 +5,7 @@ import static dev.cairn.schedules.Writes.KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreLimits;
@@ -42,7 +43,7 @@ final class ResponseScenario {
                 .withCompaction(2, 0))) {
             Writes.put(store, 1, KEYS);
             List<ByteString> expected = store.range(ALL).keyValues();
-            RangeResult response = store.range(ALL, 0);
+            RangeResult response = store.range(ALL, 0, ResponseReservation.UNCOUNTED, MvccStore.UNSLICED);
             Writes.put(store, 2, KEYS);
             store.scheduleCompaction(store.currentRevision(), () -> removed = true);
             store.applied(3, 1);

@@ -15,7 +15,7 @@ enum Scenario {
     WAITING_READS(schedule -> new WaitingReadsScenario(schedule).run()),
     OFFLOAD(schedule -> new OffloadScenario(schedule).run()),
     ADMISSION(schedule -> new AdmissionScenario(schedule).run()),
-    PROXY_TURNS(schedule -> new ProxyTurnsScenario(schedule).run()),
+    PROXY_READS(schedule -> new ProxyReadsScenario(schedule).run()),
     PROXY_RENEWALS(schedule -> new ProxyRenewalsScenario(schedule).run()),
     FORWARDED_RENEWALS(schedule -> new ForwardedRenewalsScenario(schedule).run()),
     V2_WRITES(schedule -> new V2WritesScenario(schedule).run()),

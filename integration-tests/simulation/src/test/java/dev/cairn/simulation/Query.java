@@ -1,10 +1,12 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.DeferredRange;
 import dev.cairn.mvcc.range.RangeReader;
 import dev.cairn.mvcc.range.RangeResult;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.simulation.plan.Weights;
@@ -90,12 +92,23 @@ final class Query {
             request.setMinModRevision(bound()).setMaxModRevision(bound());
             request.setMinCreateRevision(bound()).setMaxCreateRevision(bound());
         }
-        RangeResult result = member.store.range(request.build(), keptBytesMax);
+        try (ResponseReservation memory = reservation()) {
+            answer(member.store.range(request.build(), keptBytesMax, memory, MvccStore.UNSLICED), memory);
+        }
+    }
+
+    /** The simulation has no ports, in whose queue a read could wait. */
+    private ResponseReservation reservation() {
+        return ResponseReservation.urgent(member.store.responseMemory());
+    }
+
+    private void answer(RangeResult result, ResponseReservation memory) {
         if (request.getRevision() == 0) {
             request.setRevision(result.revision());
         }
         receive(
                 result,
+                memory,
                 Weights.oneOf(random, PAUSE_NANOS_MAX, LONG_PAUSE_NANOS_MAX),
                 () -> check(result.count(), result.more()));
     }
@@ -114,13 +127,16 @@ final class Query {
 
     private void readOn(RangeReader reader) throws KvException {
         if (reader.hasNext()) {
-            receive(reader.next(1 + random.nextInt(8)), PAUSE_NANOS_MAX, () -> readOn(reader));
+            try (ResponseReservation memory = reservation()) {
+                receive(reader.next(1 + random.nextInt(8), memory), memory, PAUSE_NANOS_MAX, () -> readOn(reader));
+            }
         } else {
             check(reader.count(), reader.more());
         }
     }
 
-    private void receive(RangeResult result, long pauseNanosMax, Step then) {
+    private void receive(RangeResult result, ResponseReservation memory, long pauseNanosMax, Step then) {
+        memory.handOver();
         found.addAll(Messages.found(result.toResponse().getKvsList()).keyValues());
         member.checks.responseOpened();
         later(pauseNanosMax, () -> {
@@ -133,6 +149,8 @@ final class Query {
                     throw new AssertionError("read: the response to " + this + " breaks off", e);
                 }
                 return;
+            } finally {
+                memory.closeAsOwner();
             }
             then.run();
         });

@@ -1,10 +1,10 @@
 package dev.cairn.mvcc.range;
 
 import com.google.protobuf.WireFormat;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.KvException.Reason;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
 import dev.cairn.mvcc.format.RevisionRecord;
@@ -31,7 +31,7 @@ final class DeferredKeyValues extends DeferredRange {
     private final StoreState state;
     private final CompactionPins.Pin pin;
     private final byte tag;
-    private final ResponseShare memory;
+    private final ResponseReservation memory;
     private final RevisionList revisions = new RevisionList();
     private final RevisionList.Cursor left = revisions.cursor();
     private final Tally expected = new Tally();
@@ -62,9 +62,9 @@ final class DeferredKeyValues extends DeferredRange {
     /**
      * @param pin was taken while nothing in the list was compacted
      * @param field the number of the response field that holds the key-values; below 16, so that the tag is one byte
-     * @param memory the share for the list of revisions
+     * @param memory counts the list of revisions
      */
-    DeferredKeyValues(StoreState state, CompactionPins.Pin pin, int field, ResponseShare memory) {
+    DeferredKeyValues(StoreState state, CompactionPins.Pin pin, int field, ResponseReservation memory) {
         this.state = state;
         this.pin = pin;
         this.tag = (byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
@@ -72,7 +72,7 @@ final class DeferredKeyValues extends DeferredRange {
     }
 
     void add(Revision revision, Revision id, int bytes) throws KvException {
-        memory.take(revisions.add(revision));
+        KvException.takeOrThrow(memory, revisions.add(revision));
         expected.add(id, bytes);
         longestBytes = Math.max(longestBytes, bytes);
     }
@@ -163,10 +163,9 @@ final class DeferredKeyValues extends DeferredRange {
         }
     }
 
-    /** Releases the memory, and lets compaction remove the revisions. */
+    /** Lets compaction remove the revisions. */
     @Override
     public void close() {
-        memory.close();
         pin.close();
     }
 }

@@ -2,8 +2,8 @@ package dev.cairn.mvcc.range;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.WireFormat;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.format.Varint;
 import dev.cairn.mvcc.view.RangeCursor;
@@ -38,9 +38,9 @@ final class DeferredKeys extends DeferredRange {
     private int end;
     private int keyValues;
     private long encodedBytes;
-    private final ResponseShare memory;
+    private final ResponseReservation memory;
 
-    DeferredKeys(ResponseShare memory) {
+    DeferredKeys(ResponseReservation memory) {
         this.memory = memory;
     }
 
@@ -48,7 +48,7 @@ final class DeferredKeys extends DeferredRange {
         if (open.length - end < bytes) {
             int usual = chunks.isEmpty() ? FIRST_CHUNK_BYTES : Math.min(2 * open.length, CHUNK_BYTES_MAX);
             int chunk = Math.max(bytes, usual);
-            memory.take(chunk);
+            KvException.takeOrThrow(memory, chunk);
             open = new byte[chunk];
             end = 0;
             chunks.add(ByteBuffer.wrap(open));
@@ -133,7 +133,6 @@ final class DeferredKeys extends DeferredRange {
 
     @Override
     public void close() {
-        memory.close();
         chunks.clear();
     }
 }

@@ -63,7 +63,7 @@ public abstract sealed class DeferredRange implements AutoCloseable permits Defe
      */
     public abstract void read(ByteBuffer target) throws KvException;
 
-    /** Releases the memory, and lets compaction remove the revisions. Idempotent. */
+    /** Drops the content, and lets compaction remove the revisions. Idempotent. */
     @Override
     public abstract void close();
 }

@@ -3,7 +3,6 @@ package dev.cairn.mvcc.range;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.mvcc.view.ReadView;
@@ -104,8 +103,7 @@ public final class RangeQuery {
             long headerRevision,
             ResponseRetention retention)
             throws KvException {
-        try (ResponseShare workspace = retention.workspace()) {
-            SortedKeys sorted = new SortedKeys(view, target, order, sortsFirstOnly ? 0 : limit, workspace);
+        try (SortedKeys sorted = new SortedKeys(view, target, order, sortsFirstOnly ? 0 : limit, retention.memory())) {
             long count = 0;
             long passed = 0;
             while (cursor.next()) {
@@ -152,8 +150,7 @@ public final class RangeQuery {
         if (target == SortTarget.KEY) {
             return inKeyOrder(cursor, keysMax, main, headerRevision, retention);
         }
-        try (ResponseShare workspace = retention.workspace()) {
-            SortedKeys sorted = new SortedKeys(view, target, order, 0, workspace);
+        try (SortedKeys sorted = new SortedKeys(view, target, order, 0, retention.memory())) {
             for (long passed = 1; passed <= keysMax && cursor.next(); passed++) {
                 sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
             }

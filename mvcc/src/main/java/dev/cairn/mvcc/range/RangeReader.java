@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 
 /**
@@ -20,9 +21,9 @@ public interface RangeReader {
      * Returns the next key-values in key order, at most {@code limit}. The result is empty only if there are no more.
      * The fields {@code count} and {@code more} of the result are not set. Close it.
      *
-     * @throws KvException COMPACTED when the revision has been compacted since
+     * @throws KvException COMPACTED when the revision has been compacted since, or RESPONSE_TOO_LARGE
      */
-    RangeResult next(int limit) throws KvException;
+    RangeResult next(int limit, ResponseReservation memory) throws KvException;
 
     /** Whether the limit of the request excludes keys. Meaningful only after {@link #hasNext} has returned false. */
     boolean more();

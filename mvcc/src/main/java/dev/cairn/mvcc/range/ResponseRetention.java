@@ -1,12 +1,11 @@
 package dev.cairn.mvcc.range;
 
 import com.google.protobuf.MessageLite;
-import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.mvcc.view.VersionCopies;
@@ -22,33 +21,32 @@ import org.jspecify.annotations.Nullable;
  * Confined to the thread that evaluates the request.
  */
 public final class ResponseRetention {
-    private static final MemoryAccount UNBOUNDED =
-            MemoryPlan.ofHeap(Long.MAX_VALUE).account(MemoryUse.RESPONSES);
-
     /** Keeps the whole response, for callers that need it as objects. */
-    public static final ResponseRetention KEEP_ALL = new ResponseRetention(null, false, Long.MAX_VALUE, false);
+    public static final ResponseRetention KEEP_ALL =
+            new ResponseRetention(null, ResponseReservation.UNCOUNTED, Long.MAX_VALUE, false);
 
     /** For responses that no client reads. They contain no key-values. */
-    public static final ResponseRetention DISCARD = new ResponseRetention(null, false, 0, false);
+    public static final ResponseRetention DISCARD =
+            new ResponseRetention(null, ResponseReservation.UNCOUNTED, 0, false);
 
     private final @Nullable Factory factory;
-    private final boolean urgent;
+    private final ResponseReservation memory;
     private final long keptBytesMax;
     private final boolean joinsKeys;
 
     // Empty for most responses.
     private List<DeferredRange> deferred = List.of();
     private Map<MessageLite, DeferredRange> owners = Map.of();
-    private @Nullable ResponseShare memory;
 
     /** The kept bytes of all ranges of a transaction together. Not counted in {@link #KEEP_ALL}. */
     private long keptBytes;
 
     private boolean abandoned;
 
-    private ResponseRetention(@Nullable Factory factory, boolean urgent, long keptBytesMax, boolean joinsKeys) {
+    private ResponseRetention(
+            @Nullable Factory factory, ResponseReservation memory, long keptBytesMax, boolean joinsKeys) {
         this.factory = factory;
-        this.urgent = urgent;
+        this.memory = memory;
         this.keptBytesMax = keptBytesMax;
         this.joinsKeys = joinsKeys;
     }
@@ -69,18 +67,25 @@ public final class ResponseRetention {
          * Evaluates a range request. Key-values beyond the first {@code keptBytesMax} bytes are deferred. If the
          * evaluation succeeds, the deferred ranges belong to the response; if it fails, they are closed.
          */
-        public <T> T range(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
-            return evaluate(new ResponseRetention(this, false, keptBytesMax, true), evaluation);
+        public <T> T range(long keptBytesMax, ResponseReservation reserved, Evaluation<T> evaluation)
+                throws KvException {
+            return evaluate(new ResponseRetention(this, reserved, keptBytesMax, true), evaluation);
         }
 
         /** As {@link #range}, for writes, whose responses cannot be built again. */
-        public <T> T write(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
-            return evaluate(new ResponseRetention(this, true, keptBytesMax, false), evaluation);
+        public StoreResponse write(long keptBytesMax, Evaluation<StoreResponse> evaluation) throws KvException {
+            try (ResponseReservation reserved = ResponseReservation.urgent(memory.account(MemoryUse.RESPONSES))) {
+                StoreResponse response =
+                        evaluate(new ResponseRetention(this, reserved, keptBytesMax, false), evaluation);
+                reserved.handOver();
+                return response;
+            }
         }
 
         /** As {@link #range}, for transactions that only read. */
-        public <T> T readTxn(long keptBytesMax, Evaluation<T> evaluation) throws KvException {
-            return evaluate(new ResponseRetention(this, false, keptBytesMax, false), evaluation);
+        public <T> T readTxn(long keptBytesMax, ResponseReservation reserved, Evaluation<T> evaluation)
+                throws KvException {
+            return evaluate(new ResponseRetention(this, reserved, keptBytesMax, false), evaluation);
         }
 
         private static <T> T evaluate(ResponseRetention retention, Evaluation<T> evaluation) throws KvException {
@@ -141,7 +146,7 @@ public final class ResponseRetention {
                 from.memory.account(MemoryUse.COMPACTED),
                 from.state.limits().versionCopyBytesMax());
         CompactionPins.Pin pin = from.pins.pin(pinned, copies);
-        DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, newShare());
+        DeferredKeyValues range = new DeferredKeyValues(from.state, pin, field, memory);
         addDeferred(range);
         if (main < from.state.compacted()) {
             throw new KvException(KvException.Reason.COMPACTED);
@@ -151,7 +156,7 @@ public final class ResponseRetention {
 
     /** Opens a list of keys without their values. */
     DeferredKeys keys() {
-        DeferredKeys range = new DeferredKeys(newShare());
+        DeferredKeys range = new DeferredKeys(memory);
         addDeferred(range);
         return range;
     }
@@ -185,7 +190,7 @@ public final class ResponseRetention {
         if (abandoned) {
             throw new KvException(KvException.Reason.RESPONSE_TOO_LARGE);
         }
-        return new StoreResponse(response, owners);
+        return new StoreResponse(response, owners, memory);
     }
 
     /**
@@ -202,19 +207,7 @@ public final class ResponseRetention {
         owners.put(message, range);
     }
 
-    /** A share for memory that is needed only while the request is evaluated. The caller closes it. */
-    ResponseShare workspace() {
-        return newShare();
-    }
-
-    private ResponseShare newShare() {
-        if (factory == null) {
-            return ResponseShare.of(UNBOUNDED);
-        }
-        if (memory == null) {
-            MemoryAccount account = factory.memory.account(MemoryUse.RESPONSES);
-            memory = urgent ? ResponseShare.urgent(account) : ResponseShare.of(account);
-        }
-        return memory.newPart();
+    ResponseReservation memory() {
+        return memory;
     }
 }

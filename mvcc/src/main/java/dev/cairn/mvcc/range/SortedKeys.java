@@ -1,9 +1,9 @@
 package dev.cairn.mvcc.range;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.view.RangeCursor;
@@ -24,20 +24,21 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Memory</b> grows with the number of keys, not with the size of their values. Only the first
  * {@code sortedPrefixBytes} bytes of a value are kept; if these are equal, the stored values are compared.
  */
-final class SortedKeys {
+final class SortedKeys implements AutoCloseable {
     /** Estimated memory overhead of a key besides its bytes: the record, its revisions and the list slot. */
     private static final int KEY_OVERHEAD_BYTES = 160;
 
     private final ReadView view;
     private final SortTarget target;
     private final long limit;
-    private final ResponseShare memory;
+    private final ResponseReservation memory;
     private final Comparator<Key> best;
     private final PriorityQueue<Key> worstFirst;
     private final List<Key> all = new ArrayList<>();
+    private long takenBytes;
 
     /** @param memory accounts for the keys that are kept while they are sorted */
-    SortedKeys(ReadView view, SortTarget target, SortOrder order, long limit, ResponseShare memory) {
+    SortedKeys(ReadView view, SortTarget target, SortOrder order, long limit, ResponseReservation memory) {
         this.view = view;
         this.target = target;
         this.limit = limit;
@@ -101,7 +102,9 @@ final class SortedKeys {
             }
             return;
         }
-        memory.take(KEY_OVERHEAD_BYTES + value.size() + (keyOnly == null ? 0 : keyOnly.size()));
+        int keyBytes = KEY_OVERHEAD_BYTES + value.size() + (keyOnly == null ? 0 : keyOnly.size());
+        KvException.takeOrThrow(memory, keyBytes);
+        takenBytes += keyBytes;
         if (limit > 0) {
             worstFirst.add(key);
         } else {
@@ -114,6 +117,12 @@ final class SortedKeys {
         List<Key> kept = limit == 0 ? all : new ArrayList<>(worstFirst);
         kept.sort(best);
         return kept;
+    }
+
+    /** Returns the memory of the keys. Called once. */
+    @Override
+    public void close() {
+        memory.release(takenBytes);
     }
 
     private Comparator<Key> order(SortOrder order) {

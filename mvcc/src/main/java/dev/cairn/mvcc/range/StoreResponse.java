@@ -1,6 +1,7 @@
 package dev.cairn.mvcc.range;
 
 import com.google.protobuf.MessageLite;
+import dev.cairn.memory.ResponseReservation;
 import java.util.Map;
 
 /**
@@ -9,11 +10,13 @@ import java.util.Map;
  * @param message the response without those key-values
  * @param deferred the lists of key-values, by the identity of the messages in the response that they belong to. Each is
  *     written after the other fields of its message. Only puts, deletions and transactions have any
+ * @param memory counts the lists
  */
-public record StoreResponse(MessageLite message, Map<MessageLite, DeferredRange> deferred) implements AutoCloseable {
+public record StoreResponse(MessageLite message, Map<MessageLite, DeferredRange> deferred, ResponseReservation memory)
+        implements AutoCloseable {
     /** A response that is in memory as a whole. */
     public static StoreResponse of(MessageLite message) {
-        return new StoreResponse(message, Map.of());
+        return new StoreResponse(message, Map.of(), ResponseReservation.UNCOUNTED);
     }
 
     /** The length of the encoded response. It omits the growth of the lengths that precede embedded messages. */
@@ -27,5 +30,6 @@ public record StoreResponse(MessageLite message, Map<MessageLite, DeferredRange>
     @Override
     public void close() {
         deferred.values().forEach(DeferredRange::close);
+        memory.closeAsOwner();
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.mvcc.range;
 
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.view.RangeCursor;
@@ -54,7 +55,7 @@ public final class StreamedRange implements RangeReader {
     }
 
     @Override
-    public RangeResult next(int most) throws KvException {
+    public RangeResult next(int most, ResponseReservation memory) throws KvException {
         if (most < 1) {
             throw new IllegalArgumentException("invalid maximum number of keys: " + most);
         }
@@ -65,7 +66,9 @@ public final class StreamedRange implements RangeReader {
             RangeCursor cursor = view.range(remaining, main);
             long wanted = Math.min(most, limit - returned);
             RangeResult piece = retentionFactory.range(
-                    keptBytesMax, retention -> query.piece(view, cursor, wanted, main, headerRevision, retention));
+                    keptBytesMax,
+                    memory,
+                    retention -> query.piece(view, cursor, wanted, main, headerRevision, retention));
             returned += piece.keyValueCount();
             if (cursor.next()) {
                 remaining = new KeyRange(cursor.key(), remaining.end());

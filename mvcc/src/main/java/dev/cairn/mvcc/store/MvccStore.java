@@ -5,6 +5,7 @@ import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryCap;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.Checksums;
@@ -296,25 +297,22 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
      * remaining key-values are only measured, and their values are read later, through {@link RangeResult#deferred}.
      * Close the result.
      *
+     * @param memory counts what the result holds beyond the kept key-values
+     * @param endSlice runs after each slice of some thousand keys, while the read keeps its view. It may block, but
+     *     must not use the store
      * @throws KvException also RESPONSE_TOO_LARGE
      */
-    public RangeResult range(RangeRequest request, long keptBytesMax) throws KvException {
-        return range(request, keptBytesMax, UNSLICED);
-    }
-
-    /**
-     * As {@link #range(RangeRequest, long)}, in slices of some thousand keys.
-     *
-     * @param endSlice runs after each slice, while the read keeps its view. It may block, but must not use the store
-     */
-    public RangeResult range(RangeRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
+    public RangeResult range(RangeRequest request, long keptBytesMax, ResponseReservation memory, Runnable endSlice)
+            throws KvException {
         meter.onRange();
         accounting.reads().record(request.getKey());
         RangeQuery query = new RangeQuery(request);
         return atRevision(
                 request.getRevision(),
                 (view, main, current) -> retentionFactory.range(
-                        keptBytesMax, retention -> query.evaluate(view.slicedBy(endSlice), main, current, retention)));
+                        keptBytesMax,
+                        memory,
+                        retention -> query.evaluate(view.slicedBy(endSlice), main, current, retention)));
     }
 
     /** Whether the range is known to take about as long as a get. Finding that out takes no longer. */
@@ -335,7 +333,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /**
      * Opens a range that is read in pieces. Revision filters and sort orders must not be set; a sort target without an
      * order sorts each piece separately. Each piece keeps at most about {@code keptBytesMax} bytes in memory, as in
-     * {@link #range(RangeRequest, long)}.
+     * {@link #range(RangeRequest, long, ResponseReservation, Runnable)}.
      *
      * @throws KvException COMPACTED or FUTURE_REVISION
      */
@@ -363,14 +361,16 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
     /**
      * As {@link #readTxn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
      *
-     * @param endSlice see {@link #range(RangeRequest, long, Runnable)}
+     * @param endSlice see {@link #range(RangeRequest, long, ResponseReservation, Runnable)}
      * @throws KvException also RESPONSE_TOO_LARGE
      */
-    public StoreResponse readTxn(TxnRequest request, long keptBytesMax, Runnable endSlice) throws KvException {
+    public StoreResponse readTxn(TxnRequest request, long keptBytesMax, ResponseReservation memory, Runnable endSlice)
+            throws KvException {
         return atRevision(
                 0,
                 (view, main, current) -> retentionFactory.readTxn(
                         keptBytesMax,
+                        memory,
                         retention -> retention.complete(TxnEvaluator.read(
                                 request,
                                 state,

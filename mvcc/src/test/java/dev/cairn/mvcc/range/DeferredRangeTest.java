@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -103,7 +103,8 @@ class DeferredRangeTest {
                 request.setRevision(Math.max(compacted, request.getRevision()));
             }
             RangeResult whole = store.range(request.build());
-            try (RangeResult result = store.range(request.build(), random.nextInt(20_000))) {
+            try (RangeResult result = store.range(
+                    request.build(), random.nextInt(20_000), ResponseReservation.UNCOUNTED, MvccStore.UNSLICED)) {
                 List<ByteString> read = new ArrayList<>(result.keyValues());
                 DeferredRange deferred = result.deferred();
                 if (deferred != null) {
@@ -153,7 +154,7 @@ class DeferredRangeTest {
         RangeReader reader =
                 store.rangeStream(all().setKeysOnly(true).setSortTarget(target).build(), random.nextInt(100));
         while (reader.hasNext()) {
-            WholeRange.keyValues(reader.next(1 + random.nextInt(50)))
+            WholeRange.keyValues(reader.next(1 + random.nextInt(50), ResponseReservation.UNCOUNTED))
                     .forEach(each -> keys.add(KeyValues.decode(each).getKey()));
         }
         assertThat(keys)
@@ -211,7 +212,7 @@ class DeferredRangeTest {
                 StoreInternals.state(store),
                 pins.pin(HistoryHolder.RESPONSE, 0),
                 RangeResponse.KVS_FIELD_NUMBER,
-                ResponseShare.of(MemoryPlan.ofHeap(4 << 20).account(MemoryUse.RESPONSES)));
+                ResponseReservation.UNCOUNTED);
         for (String key : List.of("a", "b")) {
             store.put(
                     PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build());

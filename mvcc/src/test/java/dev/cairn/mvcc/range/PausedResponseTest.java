@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.Revision;
@@ -68,7 +69,7 @@ class PausedResponseTest {
         // The second response fits only if the first one has returned its memory.
         for (int response = 0; response < 2; response++) {
             List<ByteString> expected = store.range(RANGE).keyValues();
-            RangeResult paused = store.range(RANGE, 0);
+            RangeResult paused = store.range(RANGE, 0, ResponseReservation.UNCOUNTED, MvccStore.UNSLICED);
 
             for (int compaction = 0; compaction < 3; compaction++) {
                 write("a", FITTING);
@@ -86,7 +87,7 @@ class PausedResponseTest {
         write("a", TOO_MANY);
         write("b", TOO_MANY);
         List<ByteString> expected = store.range(RANGE).keyValues();
-        RangeResult paused = store.range(RANGE, 0);
+        RangeResult paused = store.range(RANGE, 0, ResponseReservation.UNCOUNTED, MvccStore.UNSLICED);
         write("b", TOO_MANY);
 
         assertThat(compact()).isTrue();
@@ -135,13 +136,13 @@ class PausedResponseTest {
     void shouldDelayACompactionIfTheCopiesDoNotFit() throws KvException {
         write("a", TOO_MANY);
         List<ByteString> expected = store.range(RANGE).keyValues();
-        RangeResult paused = store.range(RANGE, 0);
+        RangeResult paused = store.range(RANGE, 0, ResponseReservation.UNCOUNTED, MvccStore.UNSLICED);
         long before = store.currentRevision();
         write("a", TOO_MANY);
 
         AtomicBoolean removed = compact();
         assertThat(removed).isFalse();
-        RangeResult later = store.range(RANGE, 0);
+        RangeResult later = store.range(RANGE, 0, ResponseReservation.UNCOUNTED, MvccStore.UNSLICED);
         assertThat(WholeRange.keyValues(paused)).isEqualTo(expected);
         store.flusher().finishCompactions();
 
@@ -157,14 +158,14 @@ class PausedResponseTest {
     @Test
     void shouldReturnTheMemoryOfADroppedResponse() throws KvException {
         write("a", TOO_MANY);
-        RangeResult dropped = store.range(RANGE, 0);
+        RangeResult dropped = store.range(RANGE, 0, ResponseReservation.UNCOUNTED, MvccStore.UNSLICED);
         write("a", TOO_MANY);
         assertThat(compact()).isFalse();
 
         assertThat(store.dropReaders(HistoryHolder.RESPONSE)).isOne();
 
         List<ByteString> expected = store.range(RANGE).keyValues();
-        RangeResult paused = store.range(RANGE, 0);
+        RangeResult paused = store.range(RANGE, 0, ResponseReservation.UNCOUNTED, MvccStore.UNSLICED);
         write("a", FITTING);
         assertThat(compact()).isTrue();
         assertThat(WholeRange.keyValues(paused)).isEqualTo(expected);

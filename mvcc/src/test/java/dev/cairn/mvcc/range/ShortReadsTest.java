@@ -3,6 +3,7 @@ package dev.cairn.mvcc.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreLimits;
 import dev.cairn.mvcc.StoreOptions;
@@ -78,7 +79,8 @@ class ShortReadsTest {
                 .setSortOrder(RangeRequest.SortOrder.DESCEND)
                 .build();
         AtomicInteger slices = new AtomicInteger();
-        try (RangeResult result = store.range(sorted, 1 << 20, slices::incrementAndGet)) {
+        try (RangeResult result =
+                store.range(sorted, 1 << 20, ResponseReservation.UNCOUNTED, slices::incrementAndGet)) {
             assertThat(result).isEqualTo(store.range(sorted));
         }
         store.readTxn(
@@ -86,6 +88,7 @@ class ShortReadsTest {
                         .addSuccess(RequestOp.newBuilder().setRequestRange(sorted))
                         .build(),
                 1 << 20,
+                ResponseReservation.UNCOUNTED,
                 slices::incrementAndGet);
         assertThat(slices).hasValue(6);
     }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -44,9 +46,11 @@ class SortedKeysTest {
                         .setSortTarget(target)
                         .setSortOrder(SortOrder.DESCEND)
                         .build());
-                try (ReadView view = StoreInternals.state(store).open()) {
-                    assertThatThrownBy(
-                                    () -> factory.range(100, retention -> query.evaluate(view, main, main, retention)))
+                ResponseLanes lanes = ResponseLanes.ofConnection(memory.account(MemoryUse.RESPONSES));
+                try (ReadView view = StoreInternals.state(store).open();
+                        ResponseReservation reserved = ResponseReservation.of(lanes, null)) {
+                    assertThatThrownBy(() -> factory.range(
+                                    100, reserved, retention -> query.evaluate(view, main, main, retention)))
                             .isInstanceOf(KvException.class)
                             .hasMessage("RESPONSE_TOO_LARGE");
                 }

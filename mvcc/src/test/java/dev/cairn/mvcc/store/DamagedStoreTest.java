@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.KvException;
@@ -399,7 +400,7 @@ class DamagedStoreTest {
                 .setKey(ByteString.copyFrom(new byte[1]))
                 .setRangeEnd(ByteString.copyFrom(new byte[1]))
                 .build();
-        RangeResult result = store.range(all, 0);
+        RangeResult result = store.range(all, 0, ResponseReservation.UNCOUNTED, MvccStore.UNSLICED);
         assertThat(result.keyValues()).isEmpty();
         return WholeRange.keyValues(result).size();
     }

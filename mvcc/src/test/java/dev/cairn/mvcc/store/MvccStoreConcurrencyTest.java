@@ -3,6 +3,7 @@ package dev.cairn.mvcc.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.Revision;
@@ -131,7 +132,7 @@ class MvccStoreConcurrencyTest {
                     RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).build(), random.nextInt(500));
             List<ByteString> pieces = new ArrayList<>();
             while (reader.hasNext()) {
-                pieces.addAll(WholeRange.keyValues(reader.next(7)));
+                pieces.addAll(WholeRange.keyValues(reader.next(7, ResponseReservation.UNCOUNTED)));
             }
             check(pieces, reader.revision(), reader.count());
             List<Event> events = new ArrayList<>();

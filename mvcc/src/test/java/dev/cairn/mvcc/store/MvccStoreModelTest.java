@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.HashKv;
@@ -596,7 +597,7 @@ class MvccStoreModelTest {
             RangeReader reader = store.rangeStream(request, random.nextInt(100));
             List<ByteString> read = new ArrayList<>();
             while (reader.hasNext()) {
-                read.addAll(WholeRange.keyValues(reader.next(1 + random.nextInt(4))));
+                read.addAll(WholeRange.keyValues(reader.next(1 + random.nextInt(4), ResponseReservation.UNCOUNTED)));
             }
             assertThat(new RangeResult(reader.revision(), reader.count(), reader.more(), read))
                     .isEqualTo(expected);

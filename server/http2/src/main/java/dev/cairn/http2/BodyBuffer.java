@@ -1,12 +1,13 @@
 package dev.cairn.http2;
 
+import dev.cairn.memory.MemoryQueue;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the body of an HTTP request of any version, and counts it until it is released. The array grows with the
- * bytes received. A long body needs a {@link Reservation} of its whole length, or of the maximum if it has announced
+ * bytes received. A long body needs a {@link RequestReservation} of its whole length, or of the maximum if it has announced
  * none. The caller stops the client while that waits. Confined to the connection's event loop.
  */
 public final class BodyBuffer {
@@ -20,7 +21,7 @@ public final class BodyBuffer {
     /** What has arrived without a granted reservation. */
     private final Holding unreserved;
 
-    private @Nullable Reservation reservation;
+    private @Nullable RequestReservation reservation;
     private byte[] bytes = NO_BYTES;
     private int length;
 
@@ -76,7 +77,7 @@ public final class BodyBuffer {
 
     private boolean needsReservation(int needed) {
         long known = announced ? lengthMax : needed;
-        return known > Admission.SHORT_BYTES
+        return known > MemoryQueue.SHORT_BYTES
                 || (known > ConnectionStream.STREAM_BYTES && memory.isCrowdedWithRequests());
     }
 

@@ -1,7 +1,12 @@
 package dev.cairn.http2;
 
 import dev.cairn.memory.FillLevel;
+import dev.cairn.memory.MemoryQueue;
+import dev.cairn.memory.MemoryQueue.Kind;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import io.grpc.Attributes;
+import io.grpc.Status;
 import java.net.SocketAddress;
 import java.util.HashSet;
 import java.util.List;
@@ -19,14 +24,17 @@ public final class ConnectionMemory {
     /** Call attribute: the memory of the connection on which the call arrived. */
     public static final Attributes.Key<ConnectionMemory> KEY = Attributes.Key.create("dev.cairn.connection-memory");
 
+    /** The end of a call whose response found no memory. The request may have taken effect, which this leaves open. */
+    public static final Status RESPONSE_DROPPED = Status.INTERNAL.withDescription("client does not take the response");
+
     /** The interval of the checks for stalls. Counting them keeps a pause of this process from harming a client. */
     static final long CHECK_MILLIS = 1000;
 
     /** A client that has taken nothing of a response for more checks has stopped reading. */
     static final int READER_CHECKS = 3;
 
-    /** The same for responses with permits. These only make others wait, so a pause of their client may be longer. */
-    private static final int PERMITTED_READER_CHECKS = 10;
+    /** The same for responses with tickets. These only make others wait, so a pause of their client may be longer. */
+    private static final int TICKETED_READER_CHECKS = 10;
 
     /** A client that owes a part of a request, and makes no progress for more checks, has stalled. */
     static final int SENDER_CHECKS = 4;
@@ -58,12 +66,12 @@ public final class ConnectionMemory {
     private final FairShares.Share streams;
     private final FairShares.Share requests;
     private final FairShares.Share responses;
-    private final Admission.Lane receiving;
-    private final Admission.Lane decoding;
-    final Admission.Lane responding;
+    private final MemoryQueue.Lane receiving;
+    private final MemoryQueue.Lane decoding;
+    private final ResponseLanes responding;
 
     /** The reservations that have a ticket, granted or not. */
-    private final Set<Reservation> ticketed = new HashSet<>();
+    private final Set<RequestReservation> ticketed = new HashSet<>();
 
     /** The holdings of what is still arriving. */
     private long arrivingBytes;
@@ -89,9 +97,9 @@ public final class ConnectionMemory {
         this.eventLoop = eventLoop;
         this.timer = timer;
         this.disconnect = disconnect;
-        receiving = port.receiving.newLane();
-        decoding = port.decoding.newLane();
-        responding = port.responding.newLane();
+        receiving = port.requests.account.queue().newLane(Kind.MESSAGE);
+        decoding = port.requests.account.queue().newLane(Kind.DECODING);
+        responding = ResponseLanes.ofConnection(port.responses.account);
         // An empty share is never the one that is evicted, so no other thread uses this object yet.
         Runnable evict = this::evict;
         streams = port.connections.open(evict);
@@ -106,6 +114,11 @@ public final class ConnectionMemory {
 
     public PortMemory port() {
         return port;
+    }
+
+    /** Where the responses of this connection wait for memory. Thread-safe. */
+    public ResponseLanes responseLanes() {
+        return responding;
     }
 
     /** For something that may last as long as the client likes, such as a stream. */
@@ -124,13 +137,22 @@ public final class ConnectionMemory {
     }
 
     /** For a request that the client has announced. */
-    public Reservation toReceive() {
-        return new Reservation(this, receiving, arriving());
+    public RequestReservation toReceive() {
+        return new RequestReservation(this, receiving, arriving());
     }
 
     /** For what a received request grows by when it is decompressed and decoded. */
-    public Reservation toDecode() {
-        return new Reservation(this, decoding, new Holding(this, requests, Holding.Kind.OTHER));
+    public RequestReservation toDecode() {
+        return new RequestReservation(this, decoding, new Holding(this, requests, Holding.Kind.OTHER));
+    }
+
+    /**
+     * Counts a request that the server still holds after its call has ended, or even this connection. Thread-safe.
+     *
+     * @return ends the count; idempotent
+     */
+    public Runnable countAbandoned(long bytes) {
+        return receiving.grantNow(bytes)::release;
     }
 
     /** Whether a request of this size would fit if it were the only one. */
@@ -150,7 +172,7 @@ public final class ConnectionMemory {
         streams.close();
         requests.close();
         responses.close();
-        List.copyOf(ticketed).forEach(Reservation::release);
+        List.copyOf(ticketed).forEach(RequestReservation::release);
     }
 
     /** Thread-safe. The bytes and tickets are released when the event loop closes the connection. */
@@ -176,7 +198,7 @@ public final class ConnectionMemory {
             // The last frames of a client may be handled after its connection has ended. Memory is not the reason then.
             return;
         }
-        long admitted = receiving.grantedBytes() + decoding.grantedBytes();
+        long admitted = receiving.grantedBytes() + decoding.grantedBytes() + responding.grantedBytes();
         port.report(loss, client, streams.bytes() + requests.bytes() + responses.bytes() + admitted);
     }
 
@@ -201,11 +223,11 @@ public final class ConnectionMemory {
     }
 
     /** Returns false if the connection has ended, so that nobody would release a ticket. */
-    boolean track(Reservation reservation) {
+    boolean track(RequestReservation reservation) {
         return !closed && ticketed.add(reservation);
     }
 
-    void forget(Reservation reservation) {
+    void forget(RequestReservation reservation) {
         ticketed.remove(reservation);
     }
 
@@ -259,9 +281,9 @@ public final class ConnectionMemory {
 
     private void checkProgress() {
         checkScheduled = false;
-        List.copyOf(ticketed).forEach(Reservation::onCheck);
+        List.copyOf(ticketed).forEach(RequestReservation::onCheck);
         boolean owes =
-                arrivingBytes > FairShares.LIGHT_BYTES || ticketed.stream().anyMatch(Reservation::awaitsClient);
+                arrivingBytes > FairShares.LIGHT_BYTES || ticketed.stream().anyMatch(RequestReservation::awaitsClient);
         boolean holdsRequests = owes || receiving.grantedBytes() + decoding.grantedBytes() > 0;
         if (closed || (!holdsRequests && responding.grantedBytes() == 0)) {
             idleChecks = 0;
@@ -282,8 +304,8 @@ public final class ConnectionMemory {
     /** The bytes of tickets that wait for this client, while other connections wait for such tickets. */
     private long bytesInTheWay(boolean owes) {
         boolean hasUnread = socketFull || responses.bytes() > 0;
-        return (owes && port.receiving.recheck() ? receiving.grantedBytes() : 0)
-                + (hasUnread && port.responding.recheck() ? responding.grantedBytes() : 0);
+        return (owes && port.requests.account.queue().isBlocked(Kind.MESSAGE) ? receiving.grantedBytes() : 0)
+                + (hasUnread && port.keepsResponseWaiting() ? responding.grantedBytes() : 0);
     }
 
     /** Returns whether the client keeps others waiting because it sends or reads too slowly. */
@@ -308,9 +330,9 @@ public final class ConnectionMemory {
 
     // Responses
 
-    /** What a response of this size counts. Huge ones have a bound where they are built, and must leave room. */
-    long countOfResponse(long bytes) {
-        return Math.min(bytes, port.responses.account.limit() / 4);
+    /** What a response counts that takes this much memory. */
+    public long countOfResponse(long bytes) {
+        return ResponseReservation.countOfBuffers(port.responses.account, bytes);
     }
 
     /** Whether the connection should send what it holds before its streams add more. Thread-safe. */
@@ -318,14 +340,14 @@ public final class ConnectionMemory {
         return responses.isCrowded(FillLevel.ORDINARY, singleResponseBytes);
     }
 
-    /** Whether it should do so before it starts a call. Responses with a permit have waited for their room already. */
+    /** Whether it should do so before it starts a call. */
     boolean holdsBackCalls() {
-        return responses.isCrowded(FillLevel.ALL, responding.grantedBytes());
+        return responses.isCrowded(FillLevel.ALL, 0);
     }
 
     /** Counts a response that begins to wait. Returns false if it must be dropped instead. */
-    boolean holdResponse(long bytes, boolean single) {
-        if (!responses.tryTake(bytes, Math.max(responding.grantedBytes(), single ? 0 : singleResponseBytes))) {
+    public boolean holdResponse(long bytes, boolean single) {
+        if (!responses.tryTake(bytes, single ? 0 : singleResponseBytes)) {
             if (!port.hasSpareRoomForResponse()) {
                 report(OverloadListener.Loss.RESPONSES);
                 return false;
@@ -340,19 +362,26 @@ public final class ConnectionMemory {
     }
 
     boolean hasStoppedReading(int checksWithoutReading) {
-        return checksWithoutReading > (responding.grantedBytes() > 0 ? PERMITTED_READER_CHECKS : READER_CHECKS);
+        return checksWithoutReading > (responding.grantedBytes() > 0 ? TICKETED_READER_CHECKS : READER_CHECKS);
     }
 
-    /** Counts more bytes for a client that has stopped reading. Returns false if it must be dropped instead. */
-    boolean keepUnread(long moreBytes, boolean single) {
-        if (port.lacksRoomForResponses(moreBytes) || holdsBackStreams()) {
+    /**
+     * Counts more bytes for a client that has stopped reading. Returns false if it must be dropped instead.
+     *
+     * @param ticketed whether the response has a ticket. A client may read its streams one after the other, so that of
+     *     a stream must not keep the others of its connection waiting
+     */
+    boolean keepUnread(long moreBytes, boolean single, boolean ticketed) {
+        if (port.lacksRoomForResponses(moreBytes)
+                || holdsBackStreams()
+                || (ticketed && !single && responding.hasWaiting())) {
             report(OverloadListener.Loss.RESPONSES);
             return false;
         }
         return holdResponse(moreBytes, single);
     }
 
-    void releaseResponse(long bytes, boolean single) {
+    public void releaseResponse(long bytes, boolean single) {
         responses.release(bytes);
         countSingle(-bytes, single);
     }

@@ -202,7 +202,7 @@ abstract class ConnectionStream {
         idleChecks = connectionSent && sendWindow() > 0 ? 0 : idleChecks + 1;
         if (connection.memory.hasStoppedReading(idleChecks)) {
             long more = sharedBytes();
-            if (!connection.memory.keepUnread(more, isSingleResponse())) {
+            if (!connection.memory.keepUnread(more, isSingleResponse(), hasTicket())) {
                 drop();
                 return;
             }
@@ -210,6 +210,11 @@ abstract class ConnectionStream {
             onSharedCounted();
         }
         connection.waiting.scheduleCheck();
+    }
+
+    /** Whether the waiting response has a ticket of the queue for memory. */
+    boolean hasTicket() {
+        return false;
     }
 
     /** Waiting bytes that are not counted yet, because other streams may hold the same memory. */
@@ -220,10 +225,9 @@ abstract class ConnectionStream {
     /** The {@link #sharedBytes} count as this stream's own from now on. */
     void onSharedCounted() {}
 
-    /** The request may have taken effect, so the error is one that leaves the outcome open. */
     private void drop() {
         connection.turns.run(() -> connection.out.writeReset(id, Http2.INTERNAL_ERROR));
-        Runnable telling = abandon(Status.INTERNAL.withDescription("client does not take the response"));
+        Runnable telling = abandon(ConnectionMemory.RESPONSE_DROPPED);
         if (isSingleResponse()) {
             // A task would keep the call, and its response with it, until the end of the turn.
             telling.run();

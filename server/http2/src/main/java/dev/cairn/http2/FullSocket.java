@@ -86,7 +86,7 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
         checks = isDraining(channel) ? 0 : checks + 1;
         if (memory.hasStoppedReading(checks)) {
             long bytes = BUFFER_BYTES + channel.bytesBeforeWritable();
-            if (!memory.keepUnread(bytes - counted, false)) {
+            if (!memory.keepUnread(bytes - counted, false, false)) {
                 // Bypasses the handlers, which would wait for the client.
                 channel.unsafe().close(channel.newPromise());
                 return;

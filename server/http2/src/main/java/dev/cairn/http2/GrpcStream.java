@@ -286,6 +286,11 @@ final class GrpcStream extends ConnectionStream {
     }
 
     @Override
+    boolean hasTicket() {
+        return outboundMessages.stream().anyMatch(PendingMessage::hasTicket);
+    }
+
+    @Override
     long sharedBytes() {
         return outboundMessages.stream()
                 .mapToLong(message -> message.sharedBytes)

@@ -50,8 +50,8 @@ final class InboundMessages {
     private @Nullable Holding buffered;
 
     // The current message. A short one needs none of these.
-    private @Nullable Reservation receiving;
-    private @Nullable Reservation decoding;
+    private @Nullable RequestReservation receiving;
+    private @Nullable RequestReservation decoding;
     private @Nullable OffloadedTask<?, ?> offloaded;
 
     /** The message if it is complete and waits, as it was on the wire. */

@@ -41,7 +41,8 @@ final class PendingMessage {
     static PendingMessage of(InputStream message, int length, boolean singleResponse, ConnectionMemory memory) {
         MemoryAccount ofAll = memory.port().responses.account;
         WireMessage known = message instanceof WireMessage wire ? wire : null;
-        long held = known != null ? memory.countOfResponse(known.heldBytes()) : Math.min(length, ofAll.limit() / 2);
+        long held =
+                known != null ? memory.countOfResponse(known.uncountedBytes()) : Math.min(length, ofAll.limit() / 2);
         WireMessage.Sharing parts = known == null ? null : known.sharing();
         if (parts != null) {
             long first = parts.retain();
@@ -80,6 +81,10 @@ final class PendingMessage {
         int written = message.read(out.nioBuffer(out.writerIndex(), most));
         out.writerIndex(out.writerIndex() + Math.max(0, written));
         return written;
+    }
+
+    boolean hasTicket() {
+        return message instanceof WireMessage wire && wire.hasTicket();
     }
 
     boolean isComplete() {

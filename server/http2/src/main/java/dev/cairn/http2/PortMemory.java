@@ -1,7 +1,10 @@
 package dev.cairn.http2;
 
 import dev.cairn.memory.FillLevel;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryQueue;
+import dev.cairn.memory.MemoryQueue.Kind;
 import dev.cairn.memory.MemoryUse;
 import io.grpc.Status;
 import java.net.SocketAddress;
@@ -16,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The memory that the clients of a port make the server hold, in three accounts of a {@link MemoryPlan}: connections
  * with their streams, requests from their first byte to their response, and responses that wait for their clients.
- * {@link FairShares} divides each account, and long messages wait in an {@link Admission}. Thread-safe.
+ * {@link FairShares} divides each account, and long messages wait in its {@link MemoryQueue}. Thread-safe.
  */
 public final class PortMemory {
     /** The status of a call that is refused for lack of room. */
@@ -38,24 +41,15 @@ public final class PortMemory {
     final FairShares connections;
     final FairShares requests;
     final FairShares responses;
-    final Admission receiving;
-
-    /** A request that inflates waits here while it holds a ticket for its bytes. One queue for both could deadlock. */
-    final Admission decoding;
-
-    final Admission responding;
-
     private final OverloadListener listener;
     private final Map<OverloadListener.Loss, Long> loggedNanos = new ConcurrentHashMap<>();
 
     public PortMemory(MemoryPlan plan, OverloadListener listener) {
         this.listener = listener;
-        receiving = new Admission(plan.account(MemoryUse.REQUESTS));
-        decoding = new Admission(plan.account(MemoryUse.REQUESTS));
-        responding = new Admission(plan.account(MemoryUse.RESPONSES));
         connections = new FairShares(plan.account(MemoryUse.CONNECTIONS), () -> 0);
         // Tickets for decoding are not exempt, because a single one may take most of the account.
-        requests = new FairShares(plan.account(MemoryUse.REQUESTS), receiving::grantedBytes);
+        MemoryAccount ofRequests = plan.account(MemoryUse.REQUESTS);
+        requests = new FairShares(ofRequests, () -> ofRequests.queue().grantedBytes(Kind.MESSAGE));
         responses = new FairShares(plan.account(MemoryUse.RESPONSES), () -> 0);
     }
 
@@ -103,20 +97,29 @@ public final class PortMemory {
 
     /** Whether stalled senders are in the way of others. */
     boolean lacksRoomForRequests() {
-        return receiving.recheck() || decoding.recheck() || FillLevel.BULK.room(requests.account) < 0;
+        MemoryQueue queue = requests.account.queue();
+        return queue.isBlocked(Kind.MESSAGE)
+                || queue.isBlocked(Kind.DECODING)
+                || FillLevel.BULK.room(requests.account) < 0;
+    }
+
+    /** Whether a response waits for memory that other connections hold. */
+    boolean keepsResponseWaiting() {
+        MemoryQueue queue = responses.account.queue();
+        return queue.isBlocked(Kind.MESSAGE) || queue.isBlocked(Kind.LIST);
     }
 
     /** Whether unread responses, with these further bytes, are in the way of others. */
     boolean lacksRoomForResponses(long moreBytes) {
-        return responding.recheck() || FillLevel.BULK.room(responses.account) < moreBytes;
+        return keepsResponseWaiting() || FillLevel.BULK.room(responses.account) < moreBytes;
     }
 
     /**
-     * Whether a response may wait although its account is full. Responses with permits and those that are being built
-     * have bounds of their own, and must not displace one that cannot be built again, such as that of a write.
+     * Whether a response may wait although its account is full. Those with tickets have bounds of their own,
+     * and must not displace one that cannot be built again, such as that of a write.
      */
     boolean hasSpareRoomForResponse() {
-        return responses.heldBytes() - responding.grantedBytes() < FillLevel.BULK.of(responses.account.reserve());
+        return responses.heldBytes() < FillLevel.BULK.of(responses.account.reserve());
     }
 
     void report(OverloadListener.Loss loss, @Nullable SocketAddress client, long connectionBytes) {

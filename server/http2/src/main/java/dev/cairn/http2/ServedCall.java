@@ -10,6 +10,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +39,7 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
             Status.UNKNOWN.withDescription("Application error processing RPC");
 
     private static final Logger LOG = LoggerFactory.getLogger(ServedCall.class);
+    private static final Context.Key<ServedCall<?, ?>> CURRENT = Context.key("dev.cairn.served-call");
     private static final Listener<Object> NO_LISTENER = new Listener<>() {};
     private static final ServerStreamTracer NO_TRACER = new ServerStreamTracer() {};
 
@@ -60,7 +62,12 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
     private final ServerMethodDefinition<Q, S> method;
     private final Attributes attributes;
     private final Context.CancellableContext context;
+
+    /** The context with this call in it. A call in the process keeps the outer call, whose request it passes on. */
+    private final Context eventContext;
+
     private volatile State state = State.OPEN;
+    private volatile @Nullable RequestHolders requestHolders;
 
     private Listener<Q> listener;
     private ServerStreamTracer tracer = NO_TRACER;
@@ -78,7 +85,14 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
         this.method = method;
         this.attributes = attributes;
         this.context = context;
+        this.eventContext = attributes.get(ConnectionMemory.KEY) == null ? context : context.withValue(CURRENT, this);
         this.listener = (Listener<Q>) NO_LISTENER;
+    }
+
+    /** The holders of the request that this thread works for; null if it is short, or no port counts it. */
+    public static @Nullable RequestHolders holdersOfCurrentRequest() {
+        ServedCall<?, ?> call = CURRENT.get();
+        return call == null ? null : call.requestHolders;
     }
 
     // The state
@@ -145,6 +159,10 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
 
     /** Tells the tracer, the context and the service that the call has reached its final state. */
     protected final void reportEnd(Status status) {
+        RequestHolders holders = requestHolders;
+        if (holders != null) {
+            holders.onCallEnded();
+        }
         tracer.streamClosed(status);
         // Only the cause tells interceptors of a refusal that did not come from the service.
         context.cancel(status.isOk() ? null : InternalStatus.asRuntimeExceptionWithoutStacktrace(status, null));
@@ -152,7 +170,7 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
     }
 
     private void runInContext(Runnable event) {
-        Context previous = context.attach();
+        Context previous = eventContext.attach();
         try {
             event.run();
         } catch (Throwable t) {
@@ -161,7 +179,7 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
                 throw error;
             }
         } finally {
-            context.detach(previous);
+            eventContext.detach(previous);
         }
     }
 
@@ -195,6 +213,11 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
     /** Counts a request that the service is about to get, and subtracts it from the demand. */
     protected final void countRequest(long uncompressedBytes) {
         demand--;
+        if (uncompressedBytes > ConnectionStream.STREAM_BYTES
+                && getMethodDescriptor().getType().clientSendsOneMessage()) {
+            ConnectionMemory memory = attributes.get(ConnectionMemory.KEY);
+            requestHolders = memory == null ? null : new RequestHolders(memory, uncompressedBytes);
+        }
         tracer.inboundMessage(requestCount++);
         tracer.inboundUncompressedSize(uncompressedBytes);
     }

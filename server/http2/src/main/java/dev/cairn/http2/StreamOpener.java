@@ -17,13 +17,11 @@ final class StreamOpener {
     private final GrpcConnections owner;
     private final GrpcConnection connection;
     private final @Nullable HttpRequestHandler httpHandler;
-    private final Context parentContext;
 
     StreamOpener(GrpcConnections owner, GrpcConnection connection, @Nullable HttpRequestHandler httpHandler) {
         this.owner = owner;
         this.connection = connection;
         this.httpHandler = httpHandler;
-        this.parentContext = ResponsePermits.ofStreams(owner.context(), connection.memory);
     }
 
     void open(int id, Http2Headers decoded, boolean endsStream) throws Http2ProtocolException {
@@ -128,7 +126,7 @@ final class StreamOpener {
     }
 
     private Context.CancellableContext contextOf(ServerStreamTracer tracer, long timeoutNanos) {
-        Context context = tracer.filterContext(parentContext);
+        Context context = tracer.filterContext(owner.context());
         return timeoutNanos < 0
                 ? context.withCancellation()
                 : context.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS, connection.channel.eventLoop());

@@ -5,6 +5,9 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import dev.cairn.memory.MemoryQueue;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -23,8 +26,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A response on its way out, over any transport. It is encoded while the transport reads it, so one that waits for a
- * slow client takes only the memory of its parts. It owns what those parts hold, and {@link #close} releases that.
- * Whoever drops a message must close it. Read once, by one thread at a time.
+ * slow client takes only the memory of its parts. It takes over the reservation with which they were built, and
+ * {@link #close} releases both. Whoever drops a message must close it. Read once, by one thread at a time.
+ *
+ * <p>All of its memory is counted while it waits: by its reservation, or else by the transport, which asks for the
+ * {@link #uncountedBytes} and drops the message if they do not fit.
  */
 public final class WireMessage extends InputStream implements KnownLength, ReadableByteChannel {
     /** Leaves room for the message's prefix, so that the whole length fits into an int. */
@@ -63,13 +69,13 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
     private final MessageLite outline;
     private final int size;
     private final int heldBytes;
+    private final ResponseReservation memory;
 
     // These are set by the factories, before the message is published.
     private boolean whole;
     private long omittedCount;
     private long bufferBytes;
     private @Nullable Sharing sharing;
-    private @Nullable Runnable onClose;
 
     /** A source follows each of the first parts. Parts and sources are dropped when they have been read. */
     private Iterator<ByteString> parts;
@@ -81,7 +87,9 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
     private int left;
     private boolean closed;
 
-    private WireMessage(MessageLite outline, Iterator<ByteString> parts, int size, long heldBytes) {
+    private WireMessage(
+            MessageLite outline, Iterator<ByteString> parts, int size, long heldBytes, ResponseReservation memory) {
+        this.memory = memory.handOver();
         this.outline = outline;
         this.parts = parts;
         this.size = size;
@@ -90,9 +98,9 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
     }
 
     /** A generated message, which callers in the same process get without encoding. */
-    public static WireMessage of(MessageLite generated) {
+    public static WireMessage of(MessageLite generated, ResponseReservation memory) {
         int size = generated.getSerializedSize();
-        WireMessage message = new WireMessage(generated, Collections.emptyIterator(), size, size);
+        WireMessage message = new WireMessage(generated, Collections.emptyIterator(), size, size, memory);
         message.whole = true;
         return message;
     }
@@ -103,8 +111,9 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
      * @param parts may create each part on demand
      * @param heldBytes the most bytes of the parts that are in memory at a time, and are counted nowhere else
      */
-    public static WireMessage ofParts(MessageLite outline, List<ByteString> parts, int size, long heldBytes) {
-        return new WireMessage(outline, parts.iterator(), size, heldBytes);
+    public static WireMessage ofParts(
+            MessageLite outline, List<ByteString> parts, int size, long heldBytes, ResponseReservation memory) {
+        return new WireMessage(outline, parts.iterator(), size, heldBytes, memory);
     }
 
     /** Records how many elements of a repeated field the outline lacks, for the log. */
@@ -115,12 +124,6 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
 
     public WireMessage sharing(Sharing shared) {
         sharing = shared;
-        return this;
-    }
-
-    /** @param release frees the memory of the parts; runs once */
-    public WireMessage onClose(Runnable release) {
-        onClose = release;
         return this;
     }
 
@@ -170,14 +173,36 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
         return size;
     }
 
-    /** The most memory that the message takes while it is sent, without shared parts. */
-    public int heldBytes() {
-        return heldBytes;
+    /**
+     * Adds the memory that the message takes while it is sent to its reservation. Returns false if that does not fit;
+     * the caller then closes the message, and builds it again with the reservation's next ticket.
+     */
+    public boolean tryReserve() {
+        boolean fits = memory.tryTakeBuffers(heldBytes);
+        memory.trim();
+        return fits;
     }
 
-    /** The memory that the message takes before it is read. */
-    public long unreadBytes() {
-        return Math.max(0, heldBytes - bufferBytes);
+    /**
+     * The same for a message that cannot be built again. Returns the ticket to request and wait for, or null if the
+     * message must be sent at once.
+     */
+    public MemoryQueue.@Nullable Ticket reserveLater(ResponseLanes lanes, Runnable wake) {
+        return memory.ticketForBuffers(lanes, Math.max(0, heldBytes - bufferBytes), heldBytes, wake);
+    }
+
+    /** Whether the message is so short that it never waits for memory. */
+    public boolean isShort() {
+        return heldBytes <= MemoryQueue.SHORT_BYTES;
+    }
+
+    /** The most memory that the message takes beyond its reservation, without shared parts. */
+    public long uncountedBytes() {
+        return memory.uncountedBytes(heldBytes);
+    }
+
+    boolean hasTicket() {
+        return memory.hasTicket();
     }
 
     /** Null if no part is shared. */
@@ -271,9 +296,7 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
         if (sources != null) {
             sources.forEach(Source::close);
         }
-        if (onClose != null) {
-            onClose.run();
-        }
+        memory.closeAsOwner();
     }
 
     /** Composes a message of bytes and sources. Used once. */
@@ -321,7 +344,7 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
         }
 
         /** @throws io.grpc.StatusRuntimeException etcd's error if the message is too long; the sources are closed */
-        public WireMessage build(MessageLite outline) {
+        public WireMessage build(MessageLite outline, ResponseReservation memory) {
             if (size > BYTES_MAX) {
                 sources.forEach(Source::close);
                 throw Status.RESOURCE_EXHAUSTED
@@ -331,7 +354,7 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
             }
             parts.add(unfinished);
             WireMessage message =
-                    new WireMessage(outline, draining(parts), (int) size, size - sourceBytes + bufferBytes);
+                    new WireMessage(outline, draining(parts), (int) size, size - sourceBytes + bufferBytes, memory);
             message.sources = sources;
             message.bufferBytes = bufferBytes;
             return message;

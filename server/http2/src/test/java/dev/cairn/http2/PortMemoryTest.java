@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryQueue;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.ResponseReservation;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -35,8 +37,8 @@ class PortMemoryTest {
         return memory.open(null, Runnable::run, checks::add, () -> closed.add(name));
     }
 
-    private static Reservation ask(ConnectionMemory connection, long bytes) {
-        Reservation reservation = connection.toReceive();
+    private static RequestReservation ask(ConnectionMemory connection, long bytes) {
+        RequestReservation reservation = connection.toReceive();
         reservation.request(bytes, () -> {});
         return reservation;
     }
@@ -102,8 +104,8 @@ class PortMemoryTest {
     void shouldMakeProgressWhileOtherAccountsHoldThePool() {
         ConnectionMemory connection = open("one");
         plan.account(MemoryUse.LOG).take(plan.heapBytes());
-        Reservation first = ask(connection, LIMIT);
-        Reservation second = ask(connection, LIMIT);
+        RequestReservation first = ask(connection, LIMIT);
+        RequestReservation second = ask(connection, LIMIT);
         assertThat(first.isWaiting()).isFalse();
         assertThat(second.isWaiting()).isTrue();
         first.release();
@@ -121,7 +123,7 @@ class PortMemoryTest {
         pass(100, trickle);
         assertThat(closed).isEmpty();
 
-        Reservation waiting = ask(open("waiting"), 2 * LONG);
+        RequestReservation waiting = ask(open("waiting"), 2 * LONG);
         pass(1, trickle);
         assertThat(closed).containsExactly("stalled");
         stalled.close();
@@ -143,7 +145,7 @@ class PortMemoryTest {
             trickling.onTraffic(ConnectionMemory.PROGRESS_BYTES);
         };
         pass(100, send);
-        Reservation waiting = ask(open("waiting"), 2 * LONG);
+        RequestReservation waiting = ask(open("waiting"), 2 * LONG);
         pass(ConnectionMemory.RATE_CHECKS - 1, send);
         assertThat(closed).isEmpty();
 
@@ -155,10 +157,16 @@ class PortMemoryTest {
         assertThat(waiting.isWaiting()).isFalse();
     }
 
-    private Admission.Ticket askForPermit(ConnectionMemory connection) {
-        Admission.Ticket permit = connection.responding.newTicket(responseLimit() / 4, true, () -> {});
+    private MemoryQueue.Ticket askForPermit(ConnectionMemory connection) {
+        MemoryQueue.Ticket permit = ticketForBuffers(connection);
         permit.request();
         return permit;
+    }
+
+    private MemoryQueue.Ticket ticketForBuffers(ConnectionMemory connection) {
+        ResponseReservation write = ResponseReservation.urgent(plan.account(MemoryUse.RESPONSES));
+        return Objects.requireNonNull(
+                write.ticketForBuffers(connection.responseLanes(), 0, responseLimit() / 4, () -> {}));
     }
 
     private long responseLimit() {
@@ -194,7 +202,7 @@ class PortMemoryTest {
         askForPermit(open("second reader"));
         ConnectionMemory waiting = open("waiting");
         ask(waiting, LIMIT / 2).arrived(LIMIT / 2);
-        Admission.Ticket permit = askForPermit(waiting);
+        MemoryQueue.Ticket permit = askForPermit(waiting);
         ask(open("sender"), LONG);
         pass(100, () -> {});
         assertThat(closed).isEmpty();
@@ -207,12 +215,12 @@ class PortMemoryTest {
     /** Such are the requests of candidates that wait for their election. */
     @Test
     void shouldCountRequestsThatLastWithTheirConnections() {
-        List<Reservation> candidates = new ArrayList<>();
+        List<RequestReservation> candidates = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             candidates.add(ask(open("candidate"), LONG));
             candidates.get(i).arrived(LONG);
         }
-        Reservation put = ask(open("writer"), 3 * LONG);
+        RequestReservation put = ask(open("writer"), 3 * LONG);
         pass(7, () -> {});
         assertThat(put.isWaiting()).isTrue();
         pass(2, () -> {});
@@ -222,18 +230,18 @@ class PortMemoryTest {
         assertThat(closed).isEmpty();
         assertThat(memory.bytesTaken()).isEqualTo(3L * LONG + 4 * PortMemory.CONNECTION_BYTES);
 
-        candidates.forEach(Reservation::release);
+        candidates.forEach(RequestReservation::release);
         assertThat(memory.bytesTaken()).isEqualTo(4 * PortMemory.CONNECTION_BYTES);
     }
 
     @Test
     void shouldNotMakeANewcomerWaitForAllStalledSenders() {
-        List<Reservation> stalled = new ArrayList<>();
+        List<RequestReservation> stalled = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             stalled.add(ask(open("stalled"), LONG));
         }
-        Reservation newcomer = ask(open("polite"), LONG);
-        stalled.subList(0, 2).forEach(Reservation::release);
+        RequestReservation newcomer = ask(open("polite"), LONG);
+        stalled.subList(0, 2).forEach(RequestReservation::release);
         assertThat(newcomer.isWaiting()).isFalse();
     }
 

@@ -2,6 +2,7 @@ package dev.cairn.http2;
 
 import com.google.protobuf.Empty;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.cairn.memory.ResponseReservation;
 import io.grpc.MethodDescriptor;
 import java.io.InputStream;
 import java.util.List;
@@ -23,7 +24,11 @@ final class SharedMessages implements MethodDescriptor.Marshaller<byte[]> {
 
     private static WireMessage message(byte[] value) {
         return WireMessage.ofParts(
-                Empty.getDefaultInstance(), List.of(UnsafeByteOperations.unsafeWrap(value)), value.length, 0);
+                Empty.getDefaultInstance(),
+                List.of(UnsafeByteOperations.unsafeWrap(value)),
+                value.length,
+                0,
+                ResponseReservation.UNCOUNTED);
     }
 
     private final class Holder implements WireMessage.Sharing {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.protobuf.StringValue;
+import dev.cairn.memory.ResponseReservation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +27,8 @@ class WireMessageTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 4, 5, 18, 19, 100})
     void shouldReadInPiecesOfAnySize(int piece) throws IOException {
-        try (WireMessage stream = WireMessage.ofParts(Empty.getDefaultInstance(), PARTS, WHOLE.length(), 0)) {
+        try (WireMessage stream = WireMessage.ofParts(
+                Empty.getDefaultInstance(), PARTS, WHOLE.length(), 0, ResponseReservation.UNCOUNTED)) {
             StringBuilder read = new StringBuilder();
             ByteBuffer some = ByteBuffer.allocateDirect(piece);
             while (stream.read(some.clear()) > 0) {
@@ -41,12 +43,13 @@ class WireMessageTest {
     @ValueSource(ints = {1, 5, 100})
     void shouldEncodeAGeneratedMessageInPiecesOfAnySize(int piece) throws IOException {
         StringValue generated = StringValue.of(WHOLE);
-        try (WireMessage message = WireMessage.of(generated)) {
+        try (WireMessage message = WireMessage.of(generated, ResponseReservation.UNCOUNTED)) {
             assertThat(WireMessage.unwrap(message)).isSameAs(generated);
             assertThat(message.readNBytes(piece)).hasSize(Math.min(piece, generated.getSerializedSize()));
             assertThat(message.available()).isEqualTo(Math.max(0, generated.getSerializedSize() - piece));
         }
-        assertThat(WireMessage.of(generated).readAllBytes()).isEqualTo(generated.toByteArray());
+        assertThat(WireMessage.of(generated, ResponseReservation.UNCOUNTED).readAllBytes())
+                .isEqualTo(generated.toByteArray());
     }
 
     @ParameterizedTest
@@ -57,7 +60,7 @@ class WireMessageTest {
                 .add(PARTS.get(0))
                 .add(sources.get(0))
                 .addField(1, new WireMessage.Builder().add(sources.get(1)))
-                .build(Empty.getDefaultInstance());
+                .build(Empty.getDefaultInstance(), ResponseReservation.UNCOUNTED);
         String whole = "head11111\n\u0006111111";
 
         assertThat(new String(message.readNBytes(read), StandardCharsets.UTF_8))
@@ -70,7 +73,9 @@ class WireMessageTest {
     @Test
     void shouldRefuseAndReleaseAMessageThatIsTooLong() {
         Ones source = new Ones(1L << 31);
-        assertThatThrownBy(() -> new WireMessage.Builder().add(source).build(Empty.getDefaultInstance()))
+        assertThatThrownBy(() -> new WireMessage.Builder()
+                        .add(source)
+                        .build(Empty.getDefaultInstance(), ResponseReservation.UNCOUNTED))
                 .hasMessageContaining("larger than max (2147483648 vs. 2147483647)");
         assertThat(source.closed).isTrue();
     }

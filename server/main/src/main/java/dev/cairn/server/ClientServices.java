@@ -25,6 +25,7 @@ import dev.cairn.rpc.Caller;
 import dev.cairn.rpc.ClientMetadata;
 import dev.cairn.rpc.ClientMeter;
 import dev.cairn.rpc.ClusterService;
+import dev.cairn.rpc.HeldRequests;
 import dev.cairn.rpc.LeaderWatch;
 import dev.cairn.rpc.LearnerInterceptor;
 import dev.cairn.rpc.MaintenanceService;
@@ -84,7 +85,7 @@ final class ClientServices {
         return new Reconfiguration(
                 replication.cluster(),
                 replication.control(),
-                replication.reads(),
+                HeldRequests.gate(replication.reads()),
                 resources.config.maxLearners(),
                 resources.config.strictReconfigCheck(),
                 replication.peers(),
@@ -127,7 +128,7 @@ final class ClientServices {
                 replication.cluster(),
                 reconfiguration,
                 resources.peers.promotion(replication),
-                replication.reads(),
+                HeldRequests.gate(replication.reads()),
                 stateMachine.headers());
     }
 

@@ -8,6 +8,7 @@ import dev.cairn.member.access.InitialRoot;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.rpc.AuthService;
+import dev.cairn.rpc.HeldRequests;
 import dev.cairn.rpc.PasswordLogin;
 import dev.cairn.rpc.TracedProposer;
 import dev.cairn.telemetry.tracing.Tracing;
@@ -38,7 +39,7 @@ final class Logins {
                 control.users(),
                 control.tokens(),
                 verifier,
-                replication.reads(),
+                HeldRequests.gate(replication.reads()),
                 TracedProposer.of(tracing, replication.internalProposer()));
         return new AuthService(control.withinMemory(asCaller), login, hasher, inTurn, headers);
     }

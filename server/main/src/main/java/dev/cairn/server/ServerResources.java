@@ -52,7 +52,7 @@ final class ServerResources {
         this.metrics = metrics;
         this.host = host;
         threads = new MemberThreads(host.loops(), alone, host.onFailure());
-        pools = new WorkerPools(threads.owner, new QueueMetrics(metrics.cairn), memory);
+        pools = new WorkerPools(threads.owner, new QueueMetrics(metrics.cairn));
         credentials = Credentials.open(config, host, this::isBesideEtcd, this::founding);
         peers = new PeerLinks(config, host.loops(), peerTls, host.routes(), metrics, () -> removed.complete(null));
         var lookups = new BootstrapServices(peers.queries(), new SystemNames(), host.loops(), peerTls::expectName);

@@ -6,7 +6,9 @@ import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.api.ReadGate;
 import dev.cairn.rpc.CallerProposer;
+import dev.cairn.rpc.HeldRequests;
 import dev.cairn.rpc.KvService;
 import dev.cairn.rpc.LeaseService;
 import dev.cairn.rpc.TracedProposer;
@@ -29,15 +31,15 @@ record StoreServices(
         Metrics metrics = resources.metrics;
         Proposer proposer =
                 TracedProposer.of(resources.tracing, new CallerProposer(replication.internalProposer(), access));
+        ReadGate reads = HeldRequests.gate(replication.reads());
         var kv = new KvService(
                 stateMachine.store(),
                 proposer,
-                replication.reads(),
+                reads,
                 stateMachine.admission(),
                 access,
                 stateMachine.headers(),
                 resources.pools.readers,
-                resources.pools.waitingReads,
                 resources.host.loops().decoders(),
                 resources.config.maxTxnOps(),
                 resources.config.maxRequestBytes());
@@ -48,13 +50,13 @@ record StoreServices(
                 leases.renewals(),
                 resources.peers.leases(replication, leases),
                 proposer,
-                replication.reads(),
+                reads,
                 stateMachine.admission(),
                 stateMachine.headers(),
                 access,
                 replication::nextId,
                 resources.pools.readers,
-                resources.pools.waitingReads);
+                stateMachine.store().responseMemory());
         return new StoreServices(kv.bind(), watch.bind(), lease.bind(), proposer);
     }
 }

@@ -9,12 +9,12 @@ import dev.cairn.member.access.Credentials;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
+import dev.cairn.memory.ResponseLanes;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.Caller;
-import dev.cairn.rpc.WaitingReads;
 import dev.cairn.rpc.concurrency.LocalCalls;
 import dev.cairn.rpc.concurrency.MemberCalls;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -51,7 +51,6 @@ final class V2Api implements Extension {
 
     private final MemberStatus status;
     private final MvccStore keys;
-    private final WaitingReads waitingReads;
     private final Executor readers;
     private final AuditLog audit;
     private final LocalCalls.Services services;
@@ -63,7 +62,6 @@ final class V2Api implements Extension {
     V2Api(ServerResources resources, MemberCore core, ClientServices v3, AdminHandlers.Users users) {
         audit = resources.files.audit;
         readers = resources.pools.readers;
-        waitingReads = resources.pools.waitingReads;
         Metrics metrics = resources.metrics;
         Replication replication = core.replication();
         status = replication.status();
@@ -88,10 +86,14 @@ final class V2Api implements Extension {
                 Long.toHexString(replication.cluster().identity().clusterId()),
                 (request, asked) -> requesters.permits(request, asked.recursive()),
                 admin.operations(),
-                this::v3,
+                (connection, permitted) ->
+                        v3(connection.eventLoop(), connection.memory().responseLanes(), permitted),
                 clocks);
+        ResponseLanes ofSweeps = ResponseLanes.ofOtherCallers(keys.responseMemory());
         sweeper = new ExpiredDirectorySweeper(
-                this::mayHaveToSweep, () -> v3(MoreExecutors.newSequentialExecutor(readers), () -> true), clocks);
+                this::mayHaveToSweep,
+                () -> v3(MoreExecutors.newSequentialExecutor(readers), ofSweeps, () -> true),
+                clocks);
     }
 
     /** Adds the audit of the v2 API to a handler. */
@@ -122,12 +124,12 @@ final class V2Api implements Extension {
     }
 
     /** The store for one request, which continues on the executor. That must run one task at a time, in order. */
-    private V3Store v3(Executor executor, BooleanSupplier permitted) {
+    private V3Store v3(Executor executor, ResponseLanes lanes, BooleanSupplier permitted) {
         Credentials root = new Credentials(ROOT_TOKEN, null, executor).onlyWhile(permitted);
         MemberCalls[] calls = new MemberCalls[1];
         Caller.inContext(root)
                 .withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended))
                 .run(() -> calls[0] = services.ofCurrentCaller());
-        return new MemberV3Store(calls[0], status, executor, readers, audit, waitingReads);
+        return new MemberV3Store(calls[0], status, executor, readers, audit, lanes);
     }
 }

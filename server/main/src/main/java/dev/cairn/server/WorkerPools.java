@@ -3,9 +3,6 @@ package dev.cairn.server;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.thread.FairReads;
 import dev.cairn.member.thread.NanoClock;
-import dev.cairn.memory.MemoryPlan;
-import dev.cairn.memory.MemoryUse;
-import dev.cairn.rpc.WaitingReads;
 import dev.cairn.threads.ThreadOwner;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +30,6 @@ final class WorkerPools {
 
     final ExecutorService segments;
     final FairReads readers;
-    final WaitingReads waitingReads;
     final ExecutorService probes;
     final ExecutorService fullScans;
     final ExecutorService backups;
@@ -46,12 +42,11 @@ final class WorkerPools {
     private final ThreadOwner owner;
     private final List<Runnable> stops = new ArrayList<>();
 
-    WorkerPools(ThreadOwner owner, QueueMetrics queues, MemoryPlan memory) {
+    WorkerPools(ThreadOwner owner, QueueMetrics queues) {
         this.owner = owner;
         this.queues = queues;
         segments = pool("etcd-segment", 1, End.WITH_LOG);
         readers = readers();
-        waitingReads = new WaitingReads(memory.account(MemoryUse.RESPONSES), readers);
         probes = pool("etcd-probe", 1, End.DRAIN);
         fullScans = pool("etcd-slow", 1, End.DRAIN);
         backups = pool("etcd-backup", 1, End.DRAIN);

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -105,8 +107,8 @@ class LongRangeTest {
         RangeRequest sorted =
                 keys.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND).build();
         MemoryAccount responses = member.server().store().responseMemory();
-        long others = responses.limit() - 10_000;
-        responses.take(others);
+        ResponseReservation others = ResponseReservation.of(ResponseLanes.ofOtherCallers(responses), null);
+        assertThat(others.tryTake(responses.capacityAtRest() - 50_000)).isTrue();
 
         var stub = KVGrpc.newFutureStub(kv.getChannel());
         var range = stub.range(sorted);
@@ -117,7 +119,7 @@ class LongRangeTest {
         assertThat(kv.range(sorted.toBuilder().setLimit(1).build()).getKvsCount())
                 .isOne();
         assertThat(range).isNotDone();
-        responses.release(others);
+        others.close();
 
         assertThat(range.get().getKvsCount()).isEqualTo(20);
         assertThat(txn.get().getResponses(0).getResponseRange().getKvsCount()).isEqualTo(20);

@@ -1,6 +1,8 @@
 package dev.cairn.rpc;
 
+import dev.cairn.http2.ConnectionMemory;
 import dev.cairn.member.access.Credentials;
+import dev.cairn.memory.ResponseLanes;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.gateway.HttpOrigin;
 import io.grpc.Attributes;
@@ -40,12 +42,17 @@ public final class Caller {
     private final Credentials credentials;
 
     private final @Nullable SocketAddress connection;
+    private final @Nullable ResponseLanes lanes;
+    private final boolean inner;
 
     Caller(Credentials credentials) {
-        this(credentials, null);
+        this(credentials, null, null, false);
     }
 
-    private Caller(Credentials credentials, @Nullable SocketAddress connection) {
+    private Caller(
+            Credentials credentials, @Nullable SocketAddress connection, @Nullable ResponseLanes lanes, boolean inner) {
+        this.lanes = lanes;
+        this.inner = inner;
         this.connection = connection;
         this.credentials = credentials;
     }
@@ -75,7 +82,9 @@ public final class Caller {
      */
     public static Context forInnerCalls() {
         Caller outer = current();
-        return Context.current().fork().withValue(CURRENT, new Caller(outer.credentials.lasting(), outer.connection));
+        return Context.current()
+                .fork()
+                .withValue(CURRENT, new Caller(outer.credentials.lasting(), outer.connection, null, true));
     }
 
     /** The credentials of the caller in a context that has one. */
@@ -94,6 +103,17 @@ public final class Caller {
         return connection;
     }
 
+    /** Where the responses of the connection wait for memory; null if no port counts them. */
+    @Nullable
+    ResponseLanes lanes() {
+        return lanes;
+    }
+
+    /** Whether the call is a step of another one, which may hold memory while it waits for the response. */
+    boolean isInner() {
+        return inner;
+    }
+
     /** The credentials that the call contains. */
     Credentials credentials() {
         return credentials;
@@ -104,12 +124,15 @@ public final class Caller {
         @Override
         public <Q, R> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
+            ConnectionMemory memory = call.getAttributes().get(ConnectionMemory.KEY);
             Caller caller = new Caller(
                     new Credentials(
                             tokenIn(metadata),
                             identifyingSession(call.getAttributes(), metadata),
                             call.getAttributes().get(CallAttributes.EVENT_LOOP)),
-                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+                    call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                    memory == null ? null : memory.responseLanes(),
+                    false);
             return Contexts.interceptCall(Context.current().withValue(CURRENT, caller), call, metadata, next);
         }
 

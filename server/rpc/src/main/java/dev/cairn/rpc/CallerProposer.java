@@ -35,7 +35,8 @@ public final class CallerProposer implements Proposer {
     }
 
     @Override
-    public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
+    public void propose(InternalRaftRequest.Builder request, Completion<StoreResponse> outcome) {
+        Completion<StoreResponse> completion = HeldRequests.until(outcome);
         Caller caller = access.isOn() ? Caller.currentOrNull() : null;
         if (caller == null) {
             proposer.propose(request, completion);

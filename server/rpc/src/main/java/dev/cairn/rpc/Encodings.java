@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.cairn.http2.WireMessage;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
@@ -71,14 +72,14 @@ final class Encodings {
             out.writeTag(SnapshotResponse.BLOB_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
             out.writeUInt32NoTag(blob.size());
         });
-        return WireMessage.ofParts(outline, List.of(head, blob, tail), size, size);
+        return WireMessage.ofParts(outline, List.of(head, blob, tail), size, size, ResponseReservation.UNCOUNTED);
     }
 
     /** A lease may have a million keys, which are encoded one by one. */
     private static WireMessage timeToLive(LeaseTimeToLiveResponse response) {
         List<ByteString> keys = response.getKeysList();
         if (keys.size() < KEYS_MIN) {
-            return WireMessage.of(response);
+            return WireMessage.of(response, ResponseReservation.UNCOUNTED);
         }
         LeaseTimeToLiveResponse outline = response.toBuilder().clearKeys().build();
         List<ByteString> parts = new AbstractList<>() {
@@ -92,7 +93,12 @@ final class Encodings {
                 return 1 + keys.size();
             }
         };
-        return WireMessage.ofParts(outline, parts, response.getSerializedSize(), response.getSerializedSize());
+        return WireMessage.ofParts(
+                outline,
+                parts,
+                response.getSerializedSize(),
+                response.getSerializedSize(),
+                ResponseReservation.UNCOUNTED);
     }
 
     private static ByteString keyField(ByteString key) {
@@ -120,6 +126,11 @@ final class Encodings {
     }
 
     private static WireMessage withParts(EncodedResponse response, List<ByteString> parts) {
-        return WireMessage.ofParts(WatchResponse.getDefaultInstance(), parts, response.size(), response.bufferBytes());
+        return WireMessage.ofParts(
+                WatchResponse.getDefaultInstance(),
+                parts,
+                response.size(),
+                response.bufferBytes(),
+                ResponseReservation.UNCOUNTED);
     }
 }

@@ -2,21 +2,22 @@ package dev.cairn.rpc;
 
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
-import dev.cairn.http2.ResponsePermits;
 import dev.cairn.http2.WireMessage;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.thread.FairReads;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.Executor;
 
 /**
  * Serves the reads of {@code KV}. Thread-safe; no call blocks. Each read takes these steps, and may wait at each:
@@ -25,8 +26,7 @@ import io.grpc.stub.StreamObserver;
  *   <li>The read gate, unless it is serializable.
  *   <li>The caller's permission.
  *   <li>The store. A short read runs at once, and a long one on the readers' threads, in its connection's turn. One
- *       that finds no memory repeats this step.
- *   <li>Room to send the response. A response without it is dropped, and the read repeats from the second step.
+ *       that finds no memory for its response drops it, waits for that memory, and repeats from the second step.
  * </ol>
  */
 final class KvReads {
@@ -43,7 +43,7 @@ final class KvReads {
     private final Access access;
     private final ResponseHeaders headers;
     private final FairReads readers;
-    private final WaitingReads waiting;
+    private final ResponseLanes otherCallers;
     private final long requestBytesMax;
 
     KvReads(
@@ -52,14 +52,13 @@ final class KvReads {
             Access access,
             ResponseHeaders headers,
             FairReads readers,
-            WaitingReads waiting,
             long requestBytesMax) {
         this.store = store;
         this.gate = gate;
         this.access = access;
         this.headers = headers;
         this.readers = readers;
-        this.waiting = waiting;
+        this.otherCallers = ResponseLanes.ofOtherCallers(store.responseMemory());
         this.requestBytesMax = requestBytesMax;
     }
 
@@ -76,9 +75,9 @@ final class KvReads {
             }
 
             @Override
-            void read(AuthInfo who, Runnable endSlice) throws KvException {
-                RangeResult result = store.range(request, KEPT_BYTES_MAX, endSlice);
-                send(who, KvResponses.range(headers.header(result.revision()), result));
+            void read(AuthInfo who, ResponseReservation memory, Runnable endSlice) throws KvException {
+                RangeResult result = store.range(request, KEPT_BYTES_MAX, memory, endSlice);
+                send(who, KvResponses.range(headers.header(result.revision()), result, memory));
             }
         }.start(request.getSerializable());
     }
@@ -97,15 +96,15 @@ final class KvReads {
             }
 
             @Override
-            void read(AuthInfo who, Runnable endSlice) throws KvException {
-                send(who, KvResponses.of(headers, store.readTxn(request, KEPT_BYTES_MAX, endSlice)));
+            void read(AuthInfo who, ResponseReservation memory, Runnable endSlice) throws KvException {
+                send(who, KvResponses.of(headers, store.readTxn(request, KEPT_BYTES_MAX, memory, endSlice)));
             }
         }.start(RequestChecks.isSerializable(request));
     }
 
     /** Reads one chunk at a time on the event loop, whenever the transport is ready. */
     void rangeStream(RangeRequest request, ServerCallStreamObserver<WireMessage> call) {
-        RangeStreamCall stream = RangeStreamCall.open(request, call, headers, requestBytesMax, waiting);
+        RangeStreamCall stream = RangeStreamCall.open(request, call, headers, requestBytesMax, otherCallers);
         new Read(call) {
             @Override
             void authorize() {
@@ -118,7 +117,7 @@ final class KvReads {
             }
 
             @Override
-            void read(AuthInfo who, Runnable endSlice) throws KvException {
+            void read(AuthInfo who, ResponseReservation memory, Runnable endSlice) throws KvException {
                 stream.start(store.rangeStream(request, KEPT_BYTES_MAX), () -> access.isStale(who));
             }
         }.start(request.getSerializable());
@@ -128,13 +127,12 @@ final class KvReads {
     private abstract class Read extends Calls.Forwarding<AuthInfo> {
         final Caller caller = Caller.current();
         private final StreamObserver<WireMessage> call;
-
-        /** After a wait for room, the context that has the permit. */
-        private Context context = Context.current();
+        private final ResponseAttempts attempts;
 
         Read(StreamObserver<WireMessage> call) {
             super(call);
             this.call = call;
+            this.attempts = new ResponseAttempts(call, caller, otherCallers);
         }
 
         abstract void authorize();
@@ -142,7 +140,7 @@ final class KvReads {
         abstract boolean isShort();
 
         /** @param endSlice lets other reads run; the store calls it between two slices of a long read */
-        abstract void read(AuthInfo who, Runnable endSlice) throws KvException;
+        abstract void read(AuthInfo who, ResponseReservation memory, Runnable endSlice) throws KvException;
 
         final void start(boolean serializable) {
             if (serializable) {
@@ -161,38 +159,22 @@ final class KvReads {
         public final void complete(AuthInfo who) {
             Calls.run(call, () -> {
                 if (isShort()) {
-                    attempt(who, MvccStore.UNSLICED);
+                    attempts.run(memory -> read(who, memory, MvccStore.UNSLICED), this::authorize);
                 } else {
-                    Calls.runOn(readers.of(caller.connection()), call, context, () -> attempt(who, readers::endSlice));
+                    Executor turn = readers.of(caller.connection());
+                    attempts.runOn(turn, memory -> read(who, memory, readers::endSlice), this::authorize);
                 }
             });
         }
 
-        private void attempt(AuthInfo who, Runnable endSlice) {
-            try {
-                read(who, endSlice);
-            } catch (KvException e) {
-                waiting.retryOrRefuse(call, caller.connection(), e, () -> read(who, readers::endSlice));
-            }
-        }
-
         /** Sends the response, unless the permissions have changed since they were checked. */
-        final void send(AuthInfo who, WireMessage response) {
-            // The first test spares an ordinary get the task for a retry.
-            if (!ResponsePermits.isExempt(response.heldBytes())
-                    && !ResponsePermits.tryAcquire(context, response.heldBytes(), this::repeat)) {
-                response.close();
-            } else if (access.isStale(who)) {
+        final void send(AuthInfo who, WireMessage response) throws KvException {
+            if (access.isStale(who)) {
                 response.close();
                 fail(EtcdError.AUTH_OLD_REVISION);
             } else {
-                Calls.answer(call, response);
+                Calls.answer(call, ResponseAttempts.reserved(response));
             }
-        }
-
-        private void repeat() {
-            context = Context.current();
-            Calls.run(call, this::authorize);
         }
     }
 }

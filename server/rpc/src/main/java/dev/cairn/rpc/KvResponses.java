@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.DeferredRange;
 import dev.cairn.mvcc.range.RangeResult;
@@ -32,22 +33,22 @@ final class KvResponses {
     private KvResponses() {}
 
     /** The response to a {@code Range}. */
-    static WireMessage range(ResponseHeader header, RangeResult result) {
+    static WireMessage range(ResponseHeader header, RangeResult result, ResponseReservation memory) {
         RangeResponse outline = outline(header, result);
         if (result.deferred() != null) {
-            return rangeFields(outline, result).build(outline).omitting(result.keyValueCount());
+            return rangeFields(outline, result).build(outline, memory).omitting(result.keyValueCount());
         }
         ByteString all = keptFields(outline, result.keyValues(), true);
-        return WireMessage.ofParts(outline, List.of(all), all.size(), all.size())
+        return WireMessage.ofParts(outline, List.of(all), all.size(), all.size(), memory)
                 .omitting(result.keyValueCount());
     }
 
     /** A part of the response to a {@code RangeStream}. Only the last part has a header. */
-    static WireMessage chunk(@Nullable ResponseHeader header, RangeResult result) {
+    static WireMessage chunk(@Nullable ResponseHeader header, RangeResult result, ResponseReservation memory) {
         RangeResponse outline = outline(header, result);
         return new WireMessage.Builder()
                 .addField(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER, rangeFields(outline, result))
-                .build(outline)
+                .build(outline, memory)
                 .omitting(result.keyValueCount());
     }
 
@@ -92,12 +93,12 @@ final class KvResponses {
     static WireMessage of(ResponseHeaders headers, StoreResponse result) {
         MessageLite outline = withHeader(headers, result.message());
         if (result.deferred().isEmpty()) {
-            return WireMessage.of(outline);
+            return WireMessage.of(outline, result.memory());
         }
         WireMessage.Builder fields = outline instanceof TxnResponse txn
                 ? txnFields(txn, result.deferred())
                 : leaf(outline, result.deferred().get(result.message()));
-        return fields.build(outline);
+        return fields.build(outline, result.memory());
     }
 
     private static MessageLite withHeader(ResponseHeaders headers, MessageLite message) {

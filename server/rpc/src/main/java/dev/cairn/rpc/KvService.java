@@ -7,7 +7,6 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.member.thread.FairReads;
-import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.TxnOps;
@@ -35,13 +34,11 @@ public final class KvService {
     private final Proposer proposer;
     private final WriteAdmission admission;
     private final ResponseHeaders headers;
-    private final MemoryAccount responses;
     private final FairExecutor checkers;
     private final int txnOperationsMax;
 
     /**
      * @param readers runs long reads
-     * @param waiting repeats reads on these readers
      * @param checkers checks transactions with very many operations
      */
     public KvService(
@@ -52,15 +49,13 @@ public final class KvService {
             Access access,
             ResponseHeaders headers,
             FairReads readers,
-            WaitingReads waiting,
             FairExecutor checkers,
             int txnOperationsMax,
             long requestBytesMax) {
-        this.reads = new KvReads(store, gate, access, headers, readers, waiting, requestBytesMax);
+        this.reads = new KvReads(store, gate, access, headers, readers, requestBytesMax);
         this.proposer = proposer;
         this.admission = admission;
         this.headers = headers;
-        this.responses = waiting.account();
         this.checkers = checkers;
         this.txnOperationsMax = txnOperationsMax;
     }
@@ -151,6 +146,6 @@ public final class KvService {
     }
 
     private void propose(InternalRaftRequest.Builder proposal, StreamObserver<WireMessage> call) {
-        proposer.propose(proposal, new WriteCall(call, headers, responses));
+        proposer.propose(proposal, new WriteCall(call, headers));
     }
 }

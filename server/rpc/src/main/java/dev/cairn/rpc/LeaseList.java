@@ -4,9 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import dev.cairn.http2.WireMessage;
 import dev.cairn.lease.Lessor;
-import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesResponse;
@@ -41,23 +40,20 @@ final class LeaseList extends AbstractList<ByteString> {
     }
 
     /** @throws KvException RESPONSE_TOO_LARGE */
-    static WireMessage of(ResponseHeader header, Lessor lessor, MemoryAccount responses) throws KvException {
-        try (ResponseShare sorting = ResponseShare.of(responses)) {
-            sorting.take(SORTING_BYTES * lessor.size());
-            long[] ids = lessor.leases();
-            LeaseLeasesResponse outline =
-                    LeaseLeasesResponse.newBuilder().setHeader(header).build();
-            long size = outline.getSerializedSize();
-            for (long id : ids) {
-                size += encodedSize(id);
-            }
-            // The port counts only the part that is being sent, because the share counts the IDs.
-            WireMessage message = WireMessage.ofParts(
-                    outline, new LeaseList(outline, ids), Math.toIntExact(size), IDS_PER_PART * encodedSize(-1));
-            ResponseShare memory = sorting.newPart();
-            memory.take((long) Long.BYTES * ids.length);
-            return message.onClose(memory::close);
+    static WireMessage of(ResponseHeader header, Lessor lessor, ResponseReservation memory) throws KvException {
+        long sortingBytes = SORTING_BYTES * lessor.size();
+        KvException.takeOrThrow(memory, sortingBytes);
+        long[] ids = lessor.leases();
+        memory.release(sortingBytes);
+        KvException.takeOrThrow(memory, (long) Long.BYTES * ids.length);
+        LeaseLeasesResponse outline =
+                LeaseLeasesResponse.newBuilder().setHeader(header).build();
+        long size = outline.getSerializedSize();
+        for (long id : ids) {
+            size += encodedSize(id);
         }
+        long partBytes = IDS_PER_PART * encodedSize(-1);
+        return WireMessage.ofParts(outline, new LeaseList(outline, ids), Math.toIntExact(size), partBytes, memory);
     }
 
     private static long encodedSize(long id) {

@@ -18,8 +18,9 @@ import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.TimeToLives;
 import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -33,7 +34,6 @@ import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
-import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -67,8 +67,7 @@ public final class LeaseService {
     private final Access access;
     private final LongSupplier ids;
     private final Executor readers;
-    private final MemoryAccount responses;
-    private final WaitingReads waiting;
+    private final ResponseLanes otherCallers;
 
     /**
      * @param renewals of the same lessor
@@ -87,9 +86,8 @@ public final class LeaseService {
             Access access,
             LongSupplier ids,
             Executor readers,
-            WaitingReads waiting) {
-        this.responses = waiting.account();
-        this.waiting = waiting;
+            MemoryAccount responses) {
+        this.otherCallers = ResponseLanes.ofOtherCallers(responses);
         this.lessor = lessor;
         this.attachedKeys = AttachedKeys.of(lessor);
         this.renewals = renewals;
@@ -152,85 +150,79 @@ public final class LeaseService {
 
     void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {
         Caller caller = Caller.current();
-        Context context = Context.current();
+        ResponseAttempts attempts = new ResponseAttempts(call, caller, otherCallers);
         Completion<LeaseTimeToLiveResponse> completion = Calls.answering(call, Function.identity());
         reads.await(completion.after(index -> {
             long usersRevision = access.revision();
-            Consumer<AuthInfo> permitted =
-                    who -> timeToLive(request, call, context, caller, completion.after(response -> {
-                        // The permissions by which the keys were checked have changed in the meantime. The age of the
-                        // caller's token does not matter here.
-                        if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
-                            completion.fail(EtcdError.AUTH_OLD_REVISION);
-                        } else if (!access.mayListAttached(who, response.getKeysList())) {
-                            // A key was attached after the check.
-                            completion.fail(EtcdError.PERMISSION_DENIED);
-                        } else {
-                            completion.complete(response);
-                        }
-                    }));
+            Consumer<AuthInfo> permitted = who -> timeToLive(request, attempts, caller, completion.after(response -> {
+                // The permissions by which the keys were checked have changed in the meantime. The age of the
+                // caller's token does not matter here.
+                if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
+                    completion.fail(EtcdError.AUTH_OLD_REVISION);
+                } else if (!access.mayListAttached(who, response.getKeysList())) {
+                    // A key was attached after the check.
+                    completion.fail(EtcdError.PERMISSION_DENIED);
+                } else {
+                    completion.complete(response);
+                }
+            }));
             access.check(Operation.LEASE_TIME_TO_LIVE, request, caller.credentials(), completion.after(permitted));
         }));
     }
 
     private void timeToLive(
             LeaseTimeToLiveRequest request,
-            StreamObserver<?> call,
-            Context context,
+            ResponseAttempts attempts,
             Caller caller,
             Completion<LeaseTimeToLiveResponse> completion) {
+        Runnable repeat = () -> timeToLive(request, attempts, caller, completion);
         if (!lessor.isPrimary()) {
-            waiting.run(call, caller.connection(), () -> forward(request, completion));
+            attempts.run(memory -> forward(request, memory, completion), repeat);
             return;
         }
-        Calls.runOn(
-                TimeToLives.executorFor(lessor, request, readers),
-                call,
-                context,
-                () -> waiting.run(call, caller.connection(), () -> {
-                    try (ResponseShare memory = ResponseShare.of(responses)) {
-                        memory.take(TimeToLives.responseBytes(lessor, request, 1));
-                        LeaseTimeToLiveResponse response = timeToLive(request);
-                        if (response != null) {
-                            completion.complete(response);
-                        } else {
-                            attachedKeys.await(
-                                    caller.eventLoop(),
-                                    completion.after(known -> timeToLive(request, call, context, caller, completion)));
-                        }
-                    } catch (LeaseException e) {
-                        forward(request, completion);
-                    }
-                }));
+        ResponseAttempts.Attempt lookUp = memory -> {
+            KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, 1));
+            try {
+                LeaseTimeToLiveResponse response = timeToLive(request);
+                if (response != null) {
+                    completion.complete(response);
+                } else {
+                    attachedKeys.await(caller.eventLoop(), completion.after(known -> repeat.run()));
+                }
+            } catch (LeaseException e) {
+                forward(request, memory, completion);
+            }
+        };
+        attempts.runOn(TimeToLives.executorFor(lessor, request, readers), lookUp, repeat);
     }
 
-    private void forward(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion)
+    private void forward(
+            LeaseTimeToLiveRequest request, ResponseReservation memory, Completion<LeaseTimeToLiveResponse> completion)
             throws KvException {
-        ResponseShare memory = ResponseShare.of(responses);
-        memory.take(TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
+        KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
+        memory.handOver();
         leader.timeToLive(
                 request,
                 Completion.of(
                         answer -> {
-                            try (memory) {
+                            try {
                                 completion.complete(answer.toBuilder()
                                         .setHeader(headers.current())
                                         .build());
+                            } finally {
+                                memory.closeAsOwner();
                             }
                         },
                         error -> {
-                            memory.close();
+                            memory.closeAsOwner();
                             completion.fail(error);
                         }));
     }
 
     void leaseLeases(LeaseLeasesRequest request, StreamObserver<WireMessage> call) {
         Caller caller = Caller.current();
-        Context context = Context.current();
-        Completion<AuthInfo> permitted = Calls.continuing(call, who -> {
-            Executor executor = lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers;
-            Calls.runOn(executor, call, context, () -> waiting.run(call, caller.connection(), () -> list(call)));
-        });
+        ResponseAttempts attempts = new ResponseAttempts(call, caller, otherCallers);
+        Completion<AuthInfo> permitted = Calls.continuing(call, who -> list(call, attempts));
         Runnable check = () -> access.check(Operation.LEASE_LEASES, request, caller.credentials(), permitted);
         if (lessor.isPrimary()) {
             // A leader that was paused may still have leases that its successor has revoked.
@@ -240,8 +232,12 @@ public final class LeaseService {
         }
     }
 
-    private void list(StreamObserver<WireMessage> call) throws KvException {
-        Calls.answer(call, LeaseList.of(headers.current(), lessor, responses));
+    private void list(StreamObserver<WireMessage> call, ResponseAttempts attempts) {
+        attempts.runOn(
+                lessor.size() <= LISTED_INLINE_MAX ? Runnable::run : readers,
+                memory ->
+                        Calls.answer(call, ResponseAttempts.reserved(LeaseList.of(headers.current(), lessor, memory))),
+                () -> list(call, attempts));
     }
 
     /** The answer from this member's state; null when keys are requested and not attached yet. */

@@ -4,6 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeReader;
 import dev.cairn.mvcc.range.RangeResult;
@@ -18,10 +20,9 @@ import org.jspecify.annotations.Nullable;
  * One {@code RangeStream}: reads a range in chunks at one revision. Each chunk is read only after the transport has
  * accepted the previous one, so a slow client holds one chunk of memory and no open read transaction.
  *
- * <p>States: waiting for the read gate or for memory (both without a reader), streaming, ended.
- * At the beginning {@link #start} and {@link #drain} may run on
- * different threads, so both take the lock. {@link #drain} sends while the transport is ready, and is called again when
- * it becomes ready.
+ * <p>States: waiting for the read gate or for memory (both without a reader), streaming, ended. At the beginning,
+ * {@link #start} and {@link #drain} may run on different threads, so both take the lock. {@link #drain} sends while the
+ * transport is ready, and is called again when it becomes ready.
  */
 final class RangeStreamCall {
     /** As in etcd, the first chunk is small, because the size of the key-values is not known yet. */
@@ -29,10 +30,9 @@ final class RangeStreamCall {
 
     private final Object lock = new Object();
     private final ServerCallStreamObserver<WireMessage> call;
-    private final Caller caller;
     private final ResponseHeaders headers;
     private final long requestBytesMax;
-    private final WaitingReads waiting;
+    private final ResponseAttempts attempts;
 
     @GuardedBy("lock")
     private @Nullable RangeReader reader;
@@ -49,12 +49,10 @@ final class RangeStreamCall {
     private RangeStreamCall(
             RangeRequest request,
             ServerCallStreamObserver<WireMessage> call,
-            Caller caller,
             ResponseHeaders headers,
             long requestBytesMax,
-            WaitingReads waiting) {
-        this.waiting = waiting;
-        this.caller = caller;
+            ResponseLanes otherCallers) {
+        this.attempts = new ResponseAttempts(call, Caller.current(), otherCallers);
         this.call = call;
         this.headers = headers;
         this.requestBytesMax = requestBytesMax;
@@ -68,9 +66,8 @@ final class RangeStreamCall {
             ServerCallStreamObserver<WireMessage> call,
             ResponseHeaders headers,
             long requestBytesMax,
-            WaitingReads waiting) {
-        RangeStreamCall stream =
-                new RangeStreamCall(request, call, Caller.current(), headers, requestBytesMax, waiting);
+            ResponseLanes otherCallers) {
+        RangeStreamCall stream = new RangeStreamCall(request, call, headers, requestBytesMax, otherCallers);
         call.setOnReadyHandler(stream::drain);
         // Without a handler, a chunk for a cancelled call would throw, and never reach the transport that closes it.
         call.setOnCancelHandler(() -> {});
@@ -108,12 +105,9 @@ final class RangeStreamCall {
                 return;
             }
             try {
-                while (!ended && !call.isCancelled() && call.isReady()) {
-                    sendChunk(source);
+                while (reader != null && !ended && !call.isCancelled() && call.isReady()) {
+                    attemptChunk(source);
                 }
-            } catch (KvException e) {
-                reader = null;
-                waiting.retryOrRefuse(call, caller.connection(), e, () -> resume(source));
             } catch (StatusRuntimeException e) {
                 ended = true;
                 Calls.refuse(call, e);
@@ -121,32 +115,39 @@ final class RangeStreamCall {
         }
     }
 
-    /** Repeats the chunk that found no memory, and continues. */
-    private void resume(RangeReader source) throws KvException {
+    private void attemptChunk(RangeReader source) {
         synchronized (lock) {
-            sendChunk(source);
-            reader = source;
+            reader = null;
+            attempts.run(memory -> sendChunk(source, memory), () -> resume(source));
         }
+    }
+
+    /** Repeats the chunk that found no memory even if the transport is not ready, because its ticket is granted. */
+    private void resume(RangeReader source) {
+        attemptChunk(source);
         drain();
     }
 
-    private WireMessage last(RangeReader source, RangeResult piece) throws KvException {
+    private WireMessage last(RangeReader source, RangeResult piece, ResponseReservation memory) throws KvException {
         try {
-            return KvResponses.chunk(headers.header(source.revision()), piece.counted(source.count(), source.more()));
+            return KvResponses.chunk(
+                    headers.header(source.revision()), piece.counted(source.count(), source.more()), memory);
         } catch (KvException e) {
             piece.close();
             throw e;
         }
     }
 
-    @GuardedBy("lock")
-    private void sendChunk(RangeReader source) throws KvException {
+    @SuppressWarnings("GuardedBy") // The attempt runs on the thread that holds the lock.
+    private void sendChunk(RangeReader source, ResponseReservation memory) throws KvException {
         FailPoint.BEFORE_RANGE_STREAM_CHUNK.hit();
-        RangeResult piece = source.next(chunkKeys);
+        RangeResult piece = source.next(chunkKeys, memory);
+        memory.trim();
         ended = !source.hasNext();
-        WireMessage chunk = ended ? last(source, piece) : KvResponses.chunk(null, piece);
+        WireMessage chunk = ended ? last(source, piece, memory) : KvResponses.chunk(null, piece, memory);
         long bytes = chunk.size();
         call.onNext(chunk);
+        reader = source;
         if (ended && stale.getAsBoolean()) {
             Calls.refuse(call, EtcdError.AUTH_OLD_REVISION);
         } else if (ended) {

@@ -1,12 +1,10 @@
 package dev.cairn.rpc;
 
-import dev.cairn.http2.ResponsePermits;
 import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.api.ResponseHeaders;
-import dev.cairn.memory.MemoryAccount;
-import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
+import dev.cairn.memory.MemoryQueue.Ticket;
+import dev.cairn.memory.ResponseLanes;
 import dev.cairn.mvcc.range.StoreResponse;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
@@ -20,14 +18,13 @@ final class WriteCall extends Calls.Forwarding<StoreResponse> {
     private final StreamObserver<WireMessage> call;
     private final Context context = Context.current();
     private final ResponseHeaders headers;
-    private final MemoryAccount responses;
+    private final Caller caller = Caller.current();
 
     /** Must be created in the context of the call. */
-    WriteCall(StreamObserver<WireMessage> call, ResponseHeaders headers, MemoryAccount responses) {
+    WriteCall(StreamObserver<WireMessage> call, ResponseHeaders headers) {
         super(call);
         this.call = call;
         this.headers = headers;
-        this.responses = responses;
     }
 
     @Override
@@ -40,33 +37,25 @@ final class WriteCall extends Calls.Forwarding<StoreResponse> {
             call.onError(e);
             return;
         }
-        if (ResponsePermits.isExempt(response.heldBytes())) {
+        ResponseLanes lanes = caller.lanes();
+        if (lanes == null || response.isShort()) {
             Calls.answer(call, response);
         } else {
-            answerWithRoom(response);
+            answerWithMemory(response, lanes);
         }
     }
 
-    private void answerWithRoom(WireMessage response) {
-        ResponseShare memory = ResponseShare.urgent(responses);
-        try {
-            memory.take(response.unreadBytes());
-        } catch (KvException e) {
-            // There is no room to wait in either. The transport sends the response at once, or drops it.
-            Calls.answer(call, response);
-            return;
-        }
+    private void answerWithMemory(WireMessage response, ResponseLanes in) {
         AtomicBoolean waits = new AtomicBoolean(true);
         Runnable endWait = () -> {
             if (waits.getAndSet(false)) {
-                memory.close();
                 // If the call has ended, this closes the response.
                 Calls.answer(call, response);
             }
         };
-        if (ResponsePermits.tryAcquire(context, response.heldBytes(), endWait)) {
-            Calls.answer(call, response);
-            memory.close();
+        Ticket ticket = response.reserveLater(in, () -> Calls.runOn(caller.eventLoop(), call, context, endWait));
+        if (ticket == null || ticket.request()) {
+            endWait.run();
         } else {
             context.addListener(ended -> endWait.run(), Runnable::run);
         }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -164,7 +165,8 @@ class DeferredResponseTest {
                 case 1 -> {
                     TxnRequest txn = txn(0, true);
                     expected = whole.readTxn(txn);
-                    response = store.readTxn(txn, KEPT, MvccStore.UNSLICED);
+                    response = store.readTxn(
+                            txn, KEPT, ResponseReservation.urgent(store.responseMemory()), MvccStore.UNSLICED);
                 }
                 case 2 -> {
                     PutRequest put = put();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.http2.WireMessage;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
@@ -32,7 +33,7 @@ class RangeResponsesTest {
             RangeResult result = result(keys, more);
             RangeResponse expected =
                     result.toResponse().toBuilder().setHeader(HEADER).build();
-            try (WireMessage stream = KvResponses.range(HEADER, result)) {
+            try (WireMessage stream = KvResponses.range(HEADER, result, ResponseReservation.UNCOUNTED)) {
                 assertThat(stream.available()).isEqualTo(expected.getSerializedSize());
                 assertThat(stream.readAllBytes()).isEqualTo(expected.toByteArray());
                 assertThat(stream.read()).isEqualTo(-1);
@@ -55,7 +56,7 @@ class RangeResponsesTest {
                     .build()
                     .toByteArray();
 
-            try (InputStream stream = KvResponses.chunk(last ? HEADER : null, shown)) {
+            try (InputStream stream = KvResponses.chunk(last ? HEADER : null, shown, ResponseReservation.UNCOUNTED)) {
                 assertThat(stream.available()).isEqualTo(bytes.length);
                 assertThat(stream.readAllBytes()).isEqualTo(bytes);
             }

@@ -37,6 +37,7 @@ import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.version.Downgrades;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -339,7 +340,6 @@ class ServicesTest {
                 withoutAuthentication(),
                 headers,
                 readers,
-                new WaitingReads(store.responseMemory(), readers),
                 new FairExecutor(checker),
                 128,
                 1 << 20);
@@ -467,7 +467,7 @@ class ServicesTest {
                 access,
                 () -> 1,
                 readers,
-                new WaitingReads(responses, readers));
+                responses);
     }
 
     @Test
@@ -476,11 +476,11 @@ class ServicesTest {
         for (int i = 0; i < 3000; i++) {
             lessor.grant(Long.MAX_VALUE - i, 60, System.nanoTime());
         }
-        WireMessage list = LeaseList.of(headers.current(), lessor, store.responseMemory());
+        WireMessage list = LeaseList.of(headers.current(), lessor, ResponseReservation.urgent(store.responseMemory()));
 
         try (list) {
             assertThat(store.responseMemory().used()).isEqualTo(3000L * Long.BYTES);
-            assertThat(list.heldBytes()).as("one part").isEqualTo(13_000);
+            assertThat(list.uncountedBytes()).as("one part").isEqualTo(13_000);
         }
         assertThat(store.responseMemory().used()).isZero();
     }

@@ -16,11 +16,18 @@ public final class MemoryAccount {
     private final AtomicLong taken = new AtomicLong();
     private volatile @Nullable LongSupplier measured;
 
+    private final MemoryQueue queue = new MemoryQueue(this);
+
     MemoryAccount(MemoryPlan plan, MemoryUse.Lifetime lifetime, long reserve, long limit) {
         this.lifetime = lifetime;
         this.plan = plan;
         this.reserve = reserve;
         this.limit = limit;
+    }
+
+    /** The one queue in which work waits for the memory of this account. */
+    public MemoryQueue queue() {
+        return queue;
     }
 
     /** The bytes that this account can hold whatever the others hold. */

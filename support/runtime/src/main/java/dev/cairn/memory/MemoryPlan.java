@@ -55,18 +55,15 @@ public final class MemoryPlan {
 
     /** Creates the plan for one start of a member, with empty accounts. */
     public static MemoryPlan ofHeap(long heapBytes) {
-        return without(Set.of(MemoryUse.CACHE), heapBytes);
+        return new MemoryPlan(heapBytes, Set.of(MemoryUse.CACHE), use -> heapBytes / use.limitDivisor);
     }
 
-    /** Creates the plan of a proxy, which has a cache instead of a member's data. */
+    /** Creates the plan of a proxy, which has a cache instead of a member's data, and holds whole responses. */
     public static MemoryPlan ofProxy(long heapBytes) {
-        return without(
+        return new MemoryPlan(
+                heapBytes,
                 Set.of(MemoryUse.LEASES, MemoryUse.USERS, MemoryUse.LOG, MemoryUse.STORE, MemoryUse.COMPACTED),
-                heapBytes);
-    }
-
-    private static MemoryPlan without(Set<MemoryUse> absent, long heapBytes) {
-        return new MemoryPlan(heapBytes, absent, use -> heapBytes / use.limitDivisor);
+                use -> heapBytes / (use == MemoryUse.RESPONSES ? 2 : use.limitDivisor));
     }
 
     /** Creates an empty plan with one other limit, which simulations and tests can reach with little data. */

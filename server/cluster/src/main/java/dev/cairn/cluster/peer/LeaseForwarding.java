@@ -13,8 +13,8 @@ import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.TimeToLives;
 import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
@@ -135,8 +135,8 @@ public final class LeaseForwarding {
 
     private CompletionStage<HttpResponse> timeToLive(LeaseTimeToLiveRequest request) {
         FailPoint.BEFORE_LOOKUP_WHEN_FORWARD_LEASE_TIME_TO_LIVE.hit();
-        try (ResponseShare memory = ResponseShare.urgent(responses)) {
-            memory.take(TimeToLives.responseBytes(lessor, request, COPIES));
+        try (ResponseReservation memory = ResponseReservation.urgent(responses)) {
+            KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, COPIES));
             return lookUp(request);
         } catch (KvException e) {
             return error(TOO_LARGE, EtcdError.RESPONSE_TOO_LARGE.message());

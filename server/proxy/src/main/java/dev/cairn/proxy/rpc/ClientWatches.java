@@ -134,8 +134,8 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         RangeResponse[] read = new RangeResponse[1];
         kv.range(permission(request), new StreamObserver<>() {
             @Override
-            public void onNext(RangeResponse response) {
-                read[0] = response;
+            public void onNext(ByteString response) {
+                read[0] = RawResponses.parse(response, RangeResponse.parser());
             }
 
             @Override

@@ -43,7 +43,7 @@ final class Fragments {
 
     /** @param memory the account for responses, because clients that do not read may keep that for events full */
     Fragments(MemoryAccount memory) {
-        this.bytesMax = memory.limit() / 2;
+        this.bytesMax = memory.limit() / 4;
         this.memory = memory;
     }
 

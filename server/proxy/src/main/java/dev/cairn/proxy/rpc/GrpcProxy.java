@@ -16,7 +16,6 @@ import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.proto.etcdserverpb.MemberListRequest;
 import dev.cairn.proto.etcdserverpb.MemberListResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.v3electionpb.ElectionGrpc;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proxy.rpc.MemberChannels.Traffic;
@@ -88,9 +87,8 @@ public final class GrpcProxy implements AutoCloseable {
     public GrpcProxy(Settings settings, EventLoops loops, MemoryPlan memory) throws ConfigException {
         this.settings = settings;
         this.loop = loops.group().next();
-        this.meter = new ResponseMeter(new ResponseTurns(
-                memory.account(MemoryUse.RESPONSES),
-                check -> loop.schedule(check, ResponseTurns.CHECK_MILLIS, TimeUnit.MILLISECONDS)));
+        this.meter = new ResponseMeter(
+                memory.account(MemoryUse.RESPONSES), loop, !settings.namespace().isEmpty());
         this.members = new MemberChannels(settings.members(), loops, meter);
         this.self = settings.self() == null ? null : new Upstream(settings.self(), loops, meter);
         Channel channel = members.of(Traffic.CALLS);
@@ -116,7 +114,7 @@ public final class GrpcProxy implements AutoCloseable {
         }
         MemberList list = new MemberList(channel, settings.advertised(), proxies);
         services = new ArrayList<>();
-        services.add(new KvProxy(kv, metrics.proxy, memory.account(MemoryUse.CACHE)).bindService());
+        services.add(new KvProxy(kv, meter, metrics.proxy, memory.account(MemoryUse.CACHE)).bind());
         WatchHub watches = new WatchHub(members.of(Traffic.WATCHES), loop, namespace, metrics.proxy, memory);
         services.add(new WatchProxy(watches, kv, leader).bindService());
         services.add(new LeaseProxy(channel, renewals, leader, namespace).bind(members.of(Traffic.RENEWALS)));
@@ -156,14 +154,14 @@ public final class GrpcProxy implements AutoCloseable {
     private static void awaitMembers(Kv kv) {
         LOG.info("waiting for linearized read from cluster to recover ordering");
         while (true) {
-            CompletableFuture<RangeResponse> read = new CompletableFuture<>();
+            CompletableFuture<ByteString> read = new CompletableFuture<>();
             RangeRequest request = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("_"))
                     .setKeysOnly(true)
                     .build();
             Caller.NOBODY.runApart(() -> kv.range(request, new StreamObserver<>() {
                 @Override
-                public void onNext(RangeResponse response) {
+                public void onNext(ByteString response) {
                     read.complete(response);
                 }
 

@@ -1,43 +1,69 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
-import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
-import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.telemetry.metrics.ProxyMetrics;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The key-value service: serializable ranges are answered from the cache if possible. All other calls are forwarded to
  * the members and invalidate the cache entries that they may change. Thread-safe.
  */
-final class KvProxy extends KVGrpc.KVImplBase {
+final class KvProxy {
     private final Kv members;
+    private final ResponseMeter meter;
     private final ProxyMetrics metrics;
     private final RangeCache cache;
 
-    KvProxy(Kv members, ProxyMetrics metrics, MemoryAccount cacheMemory) {
+    KvProxy(Kv members, ResponseMeter meter, ProxyMetrics metrics, MemoryAccount cacheMemory) {
         this.cache = new RangeCache(cacheMemory, System::nanoTime);
         this.members = members;
+        this.meter = meter;
         this.metrics = metrics;
         metrics.cacheKeysTotal.setSupplier(cache::size);
     }
 
-    @Override
-    public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
+    ServerServiceDefinition bind() {
+        return ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
+                .addMethod(WireMessage.method(KVGrpc.getRangeMethod()), ServerCalls.asyncUnaryCall(this::range))
+                .addMethod(KVGrpc.getRangeStreamMethod(), ServerCalls.asyncServerStreamingCall(this::rangeStream))
+                .addMethod(relayed(KVGrpc.getPutMethod(), this::put))
+                .addMethod(relayed(KVGrpc.getDeleteRangeMethod(), this::deleteRange))
+                .addMethod(relayed(KVGrpc.getTxnMethod(), this::txn))
+                .addMethod(relayed(KVGrpc.getCompactMethod(), this::compact))
+                .build();
+    }
+
+    private static <Q> ServerMethodDefinition<Q, WireMessage> relayed(
+            MethodDescriptor<Q, ?> method, BiConsumer<Q, StreamObserver<ByteString>> forward) {
+        return ServerMethodDefinition.create(
+                WireMessage.method(method),
+                ServerCalls.asyncUnaryCall((request, reply) -> forward.accept(request, sending(reply))));
+    }
+
+    private static StreamObserver<ByteString> sending(StreamObserver<WireMessage> reply) {
+        ArrivingResponse arriving = ResponseMeter.current();
+        return UnaryResponse.to(reply, response -> reply.onNext(arriving.toMessage(response)));
+    }
+
+    private void range(RangeRequest request, StreamObserver<WireMessage> reply) {
         String token = Caller.current().token();
         if (request.getSerializable()) {
             if (cache.isCompacted(request)) {
@@ -45,8 +71,8 @@ final class KvProxy extends KVGrpc.KVImplBase {
                 reply.onError(EtcdError.COMPACTED.asException());
                 return;
             }
-            RangeResponse known = cache.get(request, token);
-            if (known != null && ResponseMeter.admitCached(known.getSerializedSize())) {
+            WireMessage known = cached(request, token);
+            if (known != null) {
                 metrics.cacheHitsTotal.increment();
                 reply.onNext(known);
                 reply.onCompleted();
@@ -54,14 +80,25 @@ final class KvProxy extends KVGrpc.KVImplBase {
             }
             metrics.cacheMissesTotal.increment();
         }
-        ResponseMeter.read(attempt -> readAndCache(request, token, attempt), reply);
+        meter.read(attempt -> readAndCache(request, token, attempt), sending(reply));
     }
 
-    private void readAndCache(RangeRequest request, String token, StreamObserver<RangeResponse> reply) {
+    /** Returns null also if there is no memory for the response, which may outlast its entry in the cache. */
+    private @Nullable WireMessage cached(RangeRequest request, String token) {
+        ByteString known = cache.get(request, token);
+        if (known == null) {
+            return null;
+        }
+        ArrivingResponse arriving = ResponseMeter.current();
+        arriving.beginRead();
+        return arriving.tryResize(known.size()) ? arriving.toMessage(known) : null;
+    }
+
+    private void readAndCache(RangeRequest request, String token, StreamObserver<ByteString> reply) {
         RangeCache.Pending pending = cache.await(request, token);
         members.range(request, new UnaryResponse<>(reply) {
             @Override
-            public void onNext(RangeResponse response) {
+            public void onNext(ByteString response) {
                 pending.take(response);
                 reply.onNext(response);
             }
@@ -74,30 +111,26 @@ final class KvProxy extends KVGrpc.KVImplBase {
         });
     }
 
-    @Override
-    public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> reply) {
+    private void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> reply) {
         reply.onError(Status.UNIMPLEMENTED
                 .withDescription("RangeStream is not supported by the gRPC proxy")
                 .asRuntimeException());
     }
 
-    @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> reply) {
+    private void put(PutRequest request, StreamObserver<ByteString> reply) {
         Runnable changes = () -> cache.invalidate(request.getKey(), ByteString.EMPTY);
         members.put(request, changing(changes, reply));
     }
 
-    @Override
-    public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> reply) {
+    private void deleteRange(DeleteRangeRequest request, StreamObserver<ByteString> reply) {
         Runnable changes = () -> cache.invalidate(request.getKey(), request.getRangeEnd());
         members.deleteRange(request, changing(changes, reply));
     }
 
-    @Override
-    public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
-        StreamObserver<TxnResponse> invalidating = changing(() -> cache.invalidate(request), reply);
+    private void txn(TxnRequest request, StreamObserver<ByteString> reply) {
+        StreamObserver<ByteString> invalidating = changing(() -> cache.invalidate(request), reply);
         if (onlyReads(request)) {
-            ResponseMeter.read(attempt -> members.txn(request, attempt), invalidating);
+            meter.read(attempt -> members.txn(request, attempt), invalidating);
         } else {
             members.txn(request, invalidating);
         }
@@ -129,9 +162,8 @@ final class KvProxy extends KVGrpc.KVImplBase {
         };
     }
 
-    @Override
-    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> reply) {
-        members.compact(request, UnaryResponse.to(reply, (CompactionResponse response) -> {
+    private void compact(CompactionRequest request, StreamObserver<ByteString> reply) {
+        members.compact(request, UnaryResponse.to(reply, response -> {
             cache.compact(request.getRevision());
             reply.onNext(response);
         }));

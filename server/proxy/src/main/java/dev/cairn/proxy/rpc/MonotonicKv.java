@@ -1,16 +1,13 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.RangeResponse;
-import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import dev.cairn.proto.etcdserverpb.TxnResponse;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.function.IntSupplier;
 
 /**
@@ -32,20 +29,19 @@ final class MonotonicKv extends MemberKv {
     }
 
     @Override
-    public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
-        attempt(request, reply, super::range, RangeResponse::getHeader, newest.get(), 0);
+    public void range(RangeRequest request, StreamObserver<ByteString> reply) {
+        attempt(request, reply, super::range, newest.get(), 0);
     }
 
     @Override
-    public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
-        attempt(request, reply, super::txn, TxnResponse::getHeader, newest.get(), 0);
+    public void txn(TxnRequest request, StreamObserver<ByteString> reply) {
+        attempt(request, reply, super::txn, newest.get(), 0);
     }
 
-    private <Q, A> void attempt(
+    private <Q> void attempt(
             Q request,
-            StreamObserver<A> reply,
-            BiConsumer<Q, StreamObserver<A>> call,
-            Function<A, ResponseHeader> header,
+            StreamObserver<ByteString> reply,
+            BiConsumer<Q, StreamObserver<ByteString>> call,
             long atLeast,
             int failed) {
         call.accept(request, new StreamObserver<>() {
@@ -53,8 +49,8 @@ final class MonotonicKv extends MemberKv {
             private boolean givenUp;
 
             @Override
-            public void onNext(A response) {
-                long revision = header.apply(response).getRevision();
+            public void onNext(ByteString response) {
+                long revision = RawResponses.revisionOf(response);
                 if (revision >= atLeast) {
                     newest.accumulateAndGet(revision, Math::max);
                     fits = true;
@@ -75,7 +71,7 @@ final class MonotonicKv extends MemberKv {
                 if (fits) {
                     reply.onCompleted();
                 } else if (!givenUp) {
-                    attempt(request, reply, call, header, atLeast, failed + 1);
+                    attempt(request, reply, call, atLeast, failed + 1);
                 }
             }
         });

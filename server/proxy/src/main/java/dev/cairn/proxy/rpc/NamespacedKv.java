@@ -1,10 +1,11 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
-import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -14,6 +15,7 @@ import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import io.grpc.stub.StreamObserver;
+import java.util.function.UnaryOperator;
 
 /** Adds a prefix to all keys, which clients do not see. Thread-safe. */
 final class NamespacedKv implements Kv {
@@ -33,43 +35,43 @@ final class NamespacedKv implements Kv {
         return key.isEmpty();
     }
 
+    private static <A extends MessageLite> StreamObserver<ByteString> converting(
+            Parser<A> parser, UnaryOperator<A> conversion, StreamObserver<ByteString> reply) {
+        return UnaryResponse.to(
+                reply,
+                response -> reply.onNext(
+                        conversion.apply(RawResponses.parse(response, parser)).toByteString()));
+    }
+
     @Override
-    public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
+    public void range(RangeRequest request, StreamObserver<ByteString> reply) {
         if (!refused(request.getKey(), reply)) {
-            members.range(
-                    namespace.inside(request),
-                    UnaryResponse.to(reply, (RangeResponse response) -> reply.onNext(namespace.outside(response))));
+            members.range(namespace.inside(request), converting(RangeResponse.parser(), namespace::outside, reply));
         }
     }
 
     @Override
-    public void put(PutRequest request, StreamObserver<PutResponse> reply) {
+    public void put(PutRequest request, StreamObserver<ByteString> reply) {
         if (!refused(request.getKey(), reply)) {
-            members.put(
-                    namespace.inside(request),
-                    UnaryResponse.to(reply, (PutResponse response) -> reply.onNext(namespace.outside(response))));
+            members.put(namespace.inside(request), converting(PutResponse.parser(), namespace::outside, reply));
         }
     }
 
     @Override
-    public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> reply) {
+    public void deleteRange(DeleteRangeRequest request, StreamObserver<ByteString> reply) {
         if (!refused(request.getKey(), reply)) {
             members.deleteRange(
-                    namespace.inside(request),
-                    UnaryResponse.to(
-                            reply, (DeleteRangeResponse response) -> reply.onNext(namespace.outside(response))));
+                    namespace.inside(request), converting(DeleteRangeResponse.parser(), namespace::outside, reply));
         }
     }
 
     @Override
-    public void txn(TxnRequest request, StreamObserver<TxnResponse> reply) {
-        members.txn(
-                namespace.inside(request),
-                UnaryResponse.to(reply, (TxnResponse response) -> reply.onNext(namespace.outside(response))));
+    public void txn(TxnRequest request, StreamObserver<ByteString> reply) {
+        members.txn(namespace.inside(request), converting(TxnResponse.parser(), namespace::outside, reply));
     }
 
     @Override
-    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> reply) {
+    public void compact(CompactionRequest request, StreamObserver<ByteString> reply) {
         members.compact(request, reply);
     }
 }

@@ -6,7 +6,6 @@ import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.transport.http.HttpRequest;
@@ -144,7 +143,7 @@ final class ProxyHandlers {
         RangeRequest request = RangeRequest.newBuilder().setKey(KEY).build();
         Caller.NOBODY.runApart(() -> kv.range(request, new StreamObserver<>() {
             @Override
-            public void onNext(RangeResponse response) {
+            public void onNext(ByteString response) {
                 result.complete("");
             }
 

@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.time.Duration;
@@ -42,9 +41,6 @@ final class RangeCache {
     /** Each operation is compared with all cached ranges, so a larger transaction invalidates all keys instead. */
     static final int TXN_OPERATIONS_MAX = 512;
 
-    /** The objects of one decoded key-value. */
-    private static final int KEY_VALUE_OVERHEAD_BYTES = 150;
-
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
     /** The cache key. It includes the token, since users may have different permissions. */
@@ -58,7 +54,7 @@ final class RangeCache {
         }
     }
 
-    private record Entry(RangeResponse response, long bytes, long requestedNanos) {}
+    private record Entry(ByteString response, long bytes, long requestedNanos) {}
 
     /** A pending response. Its fields are guarded by the cache's lock. */
     final class Pending {
@@ -71,7 +67,7 @@ final class RangeCache {
         }
 
         /** The response has arrived. */
-        void take(RangeResponse response) {
+        void take(ByteString response) {
             lock.lock();
             try {
                 pending.remove(this);
@@ -136,7 +132,7 @@ final class RangeCache {
 
     /** Returns null if the response is not cached. */
     @Nullable
-    RangeResponse get(RangeRequest request, String token) {
+    ByteString get(RangeRequest request, String token) {
         lock.lock();
         try {
             CacheKey cacheKey = cacheKey(request, token);
@@ -266,8 +262,8 @@ final class RangeCache {
     }
 
     @GuardedBy("lock")
-    private void put(CacheKey cacheKey, RangeResponse response, long requestedNanos) {
-        long size = (long) response.getSerializedSize()
+    private void put(CacheKey cacheKey, ByteString response, long requestedNanos) {
+        long size = (long) response.size()
                 + cacheKey.request().getSerializedSize()
                 + cacheKey.token().length();
         long revision = cacheKey.request().getRevision();
@@ -277,9 +273,8 @@ final class RangeCache {
             return;
         }
         remove(cacheKey);
-        long heapBytes = size + (long) KEY_VALUE_OVERHEAD_BYTES * response.getKvsCount();
-        entries.put(cacheKey, new Entry(response, heapBytes, requestedNanos));
-        memory.take(heapBytes);
+        entries.put(cacheKey, new Entry(response, size, requestedNanos));
+        memory.take(size);
         if (isCurrent(cacheKey)) {
             if (cacheKey.single()) {
                 singles.computeIfAbsent(cacheKey.request().getKey(), key -> new HashSet<>())

@@ -64,7 +64,8 @@ final class RegisteredProxies implements UpstreamWatch.Listener {
                         .build(),
                 new StreamObserver<>() {
                     @Override
-                    public void onNext(RangeResponse response) {
+                    public void onNext(ByteString encoded) {
+                        RangeResponse response = RawResponses.parse(encoded, RangeResponse.parser());
                         places.clear();
                         response.getKvsList().forEach(RegisteredProxies.this::add);
                         watch(response.getHeader().getRevision() + 1);

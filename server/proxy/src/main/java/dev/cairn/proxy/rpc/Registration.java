@@ -1,11 +1,11 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.PutResponse;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
@@ -67,9 +67,9 @@ final class Registration {
                         .setValue(ProxyNames.value(place))
                         .setLease(lease)
                         .build(),
-                new Step<PutResponse>() {
+                new Step<ByteString>() {
                     @Override
-                    public void onNext(PutResponse response) {
+                    public void onNext(ByteString response) {
                         LOG.atInfo()
                                 .setMessage("registered session with lease")
                                 .addKeyValue("addr", place.address())

@@ -1,9 +1,10 @@
 package dev.cairn.proxy.rpc;
 
+import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.proto.EtcdError;
-import dev.cairn.proxy.rpc.ResponseTurns.Ticket;
-import dev.cairn.proxy.rpc.ResponseTurns.Verdict;
-import dev.cairn.transport.calls.CallAttributes;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -13,8 +14,6 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingClientCall;
 import io.grpc.ForwardingClientCallListener;
-import io.grpc.ForwardingServerCall;
-import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -23,34 +22,53 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.Objects;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Reports the responses of members to {@link ResponseTurns} while they arrive, and carries out its verdicts. It
- * intercepts the calls of clients, each of which gets a ticket, and the calls to members. Thread-safe.
+ * Counts the responses of members while they arrive, and ends a call whose response does not fit. It intercepts the
+ * calls of clients, each of which gets an {@link ArrivingResponse}, and the calls to members. Thread-safe.
  */
 final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
-    /** A message up to this length is not counted and never waits. The chunks of a snapshot are shorter. */
-    private static final int FREE_BYTES = 48 << 10;
+    /** A response that is parsed is also held as objects, and encoded again. */
+    private static final int PARSED_COPIES = 4;
 
-    private static final Context.Key<Ticket> TICKET = Context.key("dev.cairn.proxy.ticket");
-    private static final Context.Key<Boolean> REPEATABLE = Context.keyWithDefault("dev.cairn.proxy.repeatable", false);
+    /** The time for which a member may keep the ticket of a read unused. It doubles, so that slow reads end too. */
+    private static final long SILENCE_MILLIS = 5000;
 
-    /** Ends an abandoned read. It is recognized by identity, and reaches no client. */
-    private static final Status POSTPONED = Status.ABORTED.withDescription("the read waits for memory");
+    private static final Context.Key<ArrivingResponse> CURRENT = Context.key("dev.cairn.proxy.response");
 
-    private final ResponseTurns turns;
+    private final ResponseLanes otherCallers;
+    private final ScheduledExecutorService timer;
+    private final boolean parsesKeys;
 
-    ResponseMeter(ResponseTurns turns) {
-        this.turns = turns;
+    /** @param parsesKeys whether the proxy parses the responses of {@code KV}, as it must for a namespace */
+    ResponseMeter(MemoryAccount responses, ScheduledExecutorService timer, boolean parsesKeys) {
+        this.otherCallers = ResponseLanes.ofOtherCallers(responses);
+        this.timer = timer;
+        this.parsesKeys = parsesKeys;
     }
 
-    /** Makes a call that changes nothing for the current client, and makes it again if it has to wait for its turn. */
-    static <A> void read(Consumer<StreamObserver<A>> call, StreamObserver<A> reply) {
-        Context context = Context.current().withValue(REPEATABLE, true);
+    /** The memory of the response to the current call of a client. */
+    static ArrivingResponse current() {
+        return Objects.requireNonNull(CURRENT.get());
+    }
+
+    /** Makes a call that changes nothing for the current client, and makes it again if it has to wait for memory. */
+    <A> void read(Consumer<StreamObserver<A>> call, StreamObserver<A> reply) {
+        read(call, reply, SILENCE_MILLIS);
+    }
+
+    private <A> void read(Consumer<StreamObserver<A>> call, StreamObserver<A> reply, long silenceMillis) {
+        ArrivingResponse arriving = current();
         Caller caller = Caller.current();
-        context.run(() -> call.accept(new UnaryResponse<>(reply) {
+        Runnable again = Context.current().wrap(() -> {
+            read(call, reply, 2 * silenceMillis);
+            watchSilence(arriving, silenceMillis);
+        });
+        arriving.beginRead();
+        call.accept(new UnaryResponse<>(reply) {
             @Override
             public void onNext(A response) {
                 reply.onNext(response);
@@ -58,52 +76,33 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
 
             @Override
             public void onError(Throwable error) {
-                if (Status.fromThrowable(error) == POSTPONED) {
-                    TICKET.get(context).awaitTurn(() -> caller.execute(context.wrap(() -> call.accept(this))));
-                } else {
+                if (!arriving.awaitMemory(() -> caller.execute(again))) {
                     super.onError(error);
                 }
             }
-        }));
+        });
     }
 
-    /** Counts a cached response for the current client. Returns false if there is no room for a copy of it. */
-    static boolean admitCached(int bytes) {
-        if (bytes <= FREE_BYTES) {
-            return true;
-        }
-        Verdict verdict = TICKET.get().add(bytes, true);
-        TICKET.get().received();
-        return verdict == Verdict.RECEIVE;
+    private void watchSilence(ArrivingResponse arriving, long millis) {
+        Runnable check = () -> {
+            if (arriving.trimIfSilent()) {
+                watchSilence(arriving, millis);
+            }
+        };
+        timer.schedule(check, millis, TimeUnit.MILLISECONDS);
     }
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        Ticket ticket = turns.newTicket();
-        Executor eventLoop = Objects.requireNonNull(call.getAttributes().get(CallAttributes.EVENT_LOOP));
-        ServerCall<Q, A> metered = new ForwardingServerCall.SimpleForwardingServerCall<>(call) {
-            @Override
-            public void close(Status status, Metadata trailers) {
-                super.close(status, trailers);
-                // The port takes the response in an earlier task of this event loop.
-                ticket.endOn(eventLoop);
-            }
-        };
-        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
-                Contexts.interceptCall(Context.current().withValue(TICKET, ticket), metered, headers, next)) {
-            @Override
-            public void onComplete() {
-                ticket.end();
-                super.onComplete();
-            }
-
-            @Override
-            public void onCancel() {
-                ticket.end();
-                super.onCancel();
-            }
-        };
+        if (!call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+            return next.startCall(call, headers);
+        }
+        ConnectionMemory connection = call.getAttributes().get(ConnectionMemory.KEY);
+        ArrivingResponse arriving =
+                new ArrivingResponse(connection == null ? otherCallers : connection.responseLanes());
+        Context.current().addListener(ended -> arriving.end(), Runnable::run);
+        return Contexts.interceptCall(Context.current().withValue(CURRENT, arriving), call, headers, next);
     }
 
     @Override
@@ -113,28 +112,35 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
 
     /** One call to a member, including gRPC's retries. */
     private final class MeteredCall<Q, A> extends ForwardingClientCall<Q, A> {
-        /** Streams and the proxy's own calls hold a response only until they have passed it on. */
-        private final boolean ownsTicket;
+        private final boolean single;
 
-        private final Ticket ticket;
-        private final boolean repeatable = REPEATABLE.get();
+        /** Streams and the proxy's own calls hold a response only until they have passed it on. */
+        private final boolean ownsMemory;
+
+        private final ArrivingResponse arriving;
+        private final int copies;
         private final ClientCall<Q, A> call;
-        private volatile Verdict verdict = Verdict.RECEIVE;
+        private volatile boolean overflowed;
 
         MeteredCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-            if (method.getType().serverSendsOneMessage()) {
-                ownsTicket = TICKET.get() == null;
-                ticket = ownsTicket ? turns.newTicket() : TICKET.get();
-            } else {
-                ownsTicket = true;
-                ticket = turns.newStreamTicket();
-            }
+            single = method.getType().serverSendsOneMessage();
+            ownsMemory = !single || CURRENT.get() == null;
+            arriving = ownsMemory ? new ArrivingResponse(otherCallers) : current();
+            copies = RawResponses.areUsedBy(method) && !parsesKeys ? 1 : PARSED_COPIES;
             call = next.newCall(method, options.withStreamTracerFactory(new ClientStreamTracer.Factory() {
                 @Override
                 public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
                     return new Tracer();
                 }
             }));
+        }
+
+        /**
+         * The members' limit for requests bounds the messages of a stream. They are not refused for their length,
+         * because a watch would request the same message again for ever.
+         */
+        private long countOf(long wireBytes) {
+            return single ? copies * wireBytes : ResponseReservation.countOfBuffers(otherCallers.account(), wireBytes);
         }
 
         @Override
@@ -149,11 +155,9 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
                         @Override
                         public void onMessage(A message) {
                             // The rest of a message may arrive before the cancellation takes effect.
-                            if (verdict == Verdict.RECEIVE) {
-                                if (ownsTicket) {
-                                    ticket.clear();
-                                } else {
-                                    ticket.received();
+                            if (!overflowed) {
+                                if (ownsMemory) {
+                                    arriving.tryResize(0);
                                 }
                                 super.onMessage(message);
                             }
@@ -161,15 +165,10 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
 
                         @Override
                         public void onClose(Status status, Metadata trailers) {
-                            if (ownsTicket) {
-                                ticket.end();
+                            if (ownsMemory) {
+                                arriving.end();
                             }
-                            Status outcome = switch (verdict) {
-                                case RECEIVE -> status;
-                                case POSTPONE -> POSTPONED;
-                                case REFUSE -> EtcdError.RESPONSE_TOO_LARGE.status();
-                            };
-                            super.onClose(outcome, trailers);
+                            super.onClose(overflowed ? EtcdError.RESPONSE_TOO_LARGE.status() : status, trailers);
                         }
                     },
                     headers);
@@ -182,17 +181,14 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
             @Override
             public void inboundMessage(int number) {
                 bytes = 0;
-                ticket.clear();
             }
 
             @Override
             public void inboundWireSize(long more) {
                 bytes += more;
-                if (bytes > FREE_BYTES && verdict == Verdict.RECEIVE) {
-                    verdict = ticket.add(bytes - more > FREE_BYTES ? more : bytes, repeatable);
-                    if (verdict != Verdict.RECEIVE) {
-                        call.cancel("the proxy has no room for the response", null);
-                    }
+                if (!overflowed && !arriving.tryResize(countOf(bytes))) {
+                    overflowed = true;
+                    call.cancel("the proxy has no room for the response", null);
                 }
             }
         }

@@ -16,7 +16,7 @@ class FragmentsTest {
     private final MemoryAccount memory = MemoryPlan.ofProxy(64 << 20).account(MemoryUse.RESPONSES);
 
     /** A revision has room for one value of this size, and the account for two. */
-    private final int largeBytes = (int) (memory.limit() * 2 / 5);
+    private final int largeBytes = (int) (memory.limit() / 5);
 
     private final Fragments fragments = new Fragments(memory);
 
@@ -72,7 +72,9 @@ class FragmentsTest {
     void shouldLeaveTheMemoryToTheWatchThatCameFirst() {
         Event large = event(5, largeBytes, 0);
         fragments.add(response(true, large));
-        new Fragments(memory).add(response(true, large));
+        for (int i = 0; i < 3; i++) {
+            new Fragments(memory).add(response(true, large));
+        }
         assertThat(new Fragments(memory).add(response(true, large))).isEqualTo(Fragments.Overflow.NO_ROOM_NOW);
         assertThat(fragments.add(response(false, large))).isEqualTo(complete(large, large));
     }

@@ -484,7 +484,14 @@ class GrpcProxyTest {
                 Stream.generate(() -> kv.range(list.build())).limit(16).toList()) {
             assertThat(response.get().getKvs(0).getValue().size()).isEqualTo(list.getLimit());
         }
-        assertThatThrownBy(() -> kv.range(list.setLimit(limit / 2 + 1).build()).get())
+        long nearlyAll = memory.account(MemoryUse.RESPONSES).capacityAtRest() - 1000;
+        assertThat(kv.range(list.setLimit(nearlyAll).build())
+                        .get()
+                        .getKvs(0)
+                        .getValue()
+                        .size())
+                .isEqualTo(nearlyAll);
+        assertThatThrownBy(() -> kv.range(list.setLimit(limit + 1).build()).get())
                 .hasMessageContaining("RESOURCE_EXHAUSTED");
     }
 
@@ -504,7 +511,7 @@ class GrpcProxyTest {
         var unused = KVGrpc.newBlockingStub(stalled)
                 .range(list.toBuilder().setLimit(0).build());
 
-        long unread = memory.account(MemoryUse.RESPONSES).limit() / 2 / (namespaceBytes + valueBytes) + 2;
+        long unread = memory.account(MemoryUse.RESPONSES).limit() / 4 / (namespaceBytes + valueBytes) + 2;
         Semaphore answered = new Semaphore(0);
         for (int i = 0; i < unread; i++) {
             var call = stalled.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT.withCompression(encoding));

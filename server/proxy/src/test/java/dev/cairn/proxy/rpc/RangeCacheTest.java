@@ -36,10 +36,11 @@ class RangeCacheTest {
                 .build();
     }
 
-    private static RangeResponse response(int valueBytes) {
+    private static ByteString response(int valueBytes) {
         return RangeResponse.newBuilder()
                 .addKvs(KeyValue.newBuilder().setValue(ByteString.copyFrom(new byte[valueBytes])))
-                .build();
+                .build()
+                .toByteString();
     }
 
     private void fill(RangeRequest request) {

@@ -29,6 +29,10 @@ public final class Response<R> {
                 ? known.getMessageClass().cast(generated)
                 : null;
         this.encoded = message == null ? sentAs.streamResponse(sent) : InputStream.nullInputStream();
+        if (message != null) {
+            // The generated message is the caller's memory from now on.
+            WireMessage.discard(sent);
+        }
     }
 
     /** Whether {@link #read} may take long or use the store. */

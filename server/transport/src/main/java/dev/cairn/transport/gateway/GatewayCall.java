@@ -2,7 +2,6 @@ package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
 import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.ResponsePermits;
 import dev.cairn.http2.ServedCall;
 import dev.cairn.http2.WireMessage;
 import dev.cairn.transport.calls.CallAttributes;
@@ -98,15 +97,11 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
     private final Output output;
     private final int messageBytesMax;
 
-    /** Ends when the call holds no response any more. A long one is still being written after the call has ended. */
-    private final Context.CancellableContext sending;
-
     /** The number of responses that the service has sent and the event loop has not taken yet. */
     private final AtomicInteger unsent = new AtomicInteger();
 
     private Pump pumpState = Pump.UNSTARTED;
     private @Nullable Future<?> deadline;
-    private int openMessages;
     private boolean wasReady;
 
     /**
@@ -131,9 +126,8 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, connection.remoteAddress())
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, connection.localAddress())
                 .build();
-        Context.CancellableContext sending = Context.ROOT.withCancellation();
-        GatewayCall<Q, S> call = new GatewayCall<>(
-                definition, typedMethod, connection, attributes, sending, requests, output, messageBytesMax);
+        GatewayCall<Q, S> call =
+                new GatewayCall<>(definition, typedMethod, connection, attributes, requests, output, messageBytesMax);
         call.traceWith(tracer);
         return call;
     }
@@ -143,18 +137,13 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
             MethodDescriptor<Q, ? extends Message> typedMethod,
             HttpConnection connection,
             Attributes attributes,
-            Context.CancellableContext sending,
             Requests<Q> requests,
             Output output,
             int messageBytesMax) {
-        super(
-                definition,
-                attributes,
-                ResponsePermits.ofCall(connection.memory(), sending).withCancellation());
+        super(definition, attributes, Context.ROOT.withCancellation());
         this.typedMethod = typedMethod;
         this.connection = connection;
         this.eventLoop = connection.eventLoop();
-        this.sending = sending;
         this.requests = requests;
         this.output = output;
         this.messageBytesMax = messageBytesMax;
@@ -194,7 +183,6 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
     /** The client has disconnected. */
     void cancel() {
         output.cancel();
-        sending.cancel(null);
         giveUp();
     }
 
@@ -226,7 +214,6 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
     /** This precedes the close of the output, so that the metrics count a call before its client has the answer. */
     private void end(Status status) {
         requests.close();
-        endSendingIfDone();
         if (deadline != null) {
             deadline.cancel(false);
         }
@@ -346,6 +333,7 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
     /** Writes a response. If the service sends it as encoded bytes, these are decoded again. */
     private void forward(S message) {
         if (WireMessage.unwrap(message) instanceof Message known && known.getSerializedSize() <= WHOLE_BYTES_MAX) {
+            WireMessage.discard(message);
             countResponse(known.getSerializedSize());
             output.message(known);
             return;
@@ -355,7 +343,7 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
             int length = encoded.available();
             countResponse(length);
             if (length > WHOLE_BYTES_MAX) {
-                output.message(new LongMessage(type(), new OpenMessage(encoded), length, preview(message, encoded)));
+                forwardLong(message, encoded, length);
                 return;
             }
             try (encoded) {
@@ -366,17 +354,25 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
         }
     }
 
-    private void endSendingIfDone() {
-        if (hasEnded() && openMessages == 0) {
-            sending.cancel(null);
+    /** A generated message of a stream is taken to be shared with other streams, as it is over gRPC. */
+    private void forwardLong(S message, InputStream encoded, int length) throws IOException {
+        long own = encoded instanceof WireMessage wire ? wire.uncountedBytes() : isSingleResponse() ? length : 0;
+        long bytes = connection.memory().countOfResponse(own);
+        if (connection.memory().holdResponse(bytes, isSingleResponse())) {
+            output.message(new LongMessage(type(), new OpenMessage(encoded, bytes), length, preview(message, encoded)));
+        } else {
+            encoded.close();
+            abort(ConnectionMemory.RESPONSE_DROPPED);
         }
     }
 
-    /** A long response, which the output closes when it has written or abandoned it. */
+    /** A long response, which is counted until the output has written or abandoned it. */
     private final class OpenMessage extends FilterInputStream {
-        OpenMessage(InputStream encoded) {
+        private final long countedBytes;
+
+        OpenMessage(InputStream encoded, long countedBytes) {
             super(encoded);
-            openMessages++;
+            this.countedBytes = countedBytes;
         }
 
         @Override
@@ -384,11 +380,14 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
             InputStream encoded = in;
             if (encoded != null) {
                 in = null;
-                openMessages--;
-                endSendingIfDone();
+                connection.memory().releaseResponse(countedBytes, isSingleResponse());
                 encoded.close();
             }
         }
+    }
+
+    private boolean isSingleResponse() {
+        return typedMethod.getType().serverSendsOneMessage();
     }
 
     private @Nullable InputStream preview(S message, InputStream encoded) {
@@ -396,7 +395,7 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
         if (shared != null) {
             return shared.preview();
         }
-        return message instanceof Message && !typedMethod.getType().serverSendsOneMessage()
+        return message instanceof Message && !isSingleResponse()
                 ? getMethodDescriptor().streamResponse(message)
                 : null;
     }

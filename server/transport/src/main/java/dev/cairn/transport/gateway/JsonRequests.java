@@ -6,7 +6,7 @@ import dev.cairn.http2.Holding;
 import dev.cairn.http2.OffloadedTask;
 import dev.cairn.http2.OffloadedTask.CheckedSupplier;
 import dev.cairn.http2.PortMemory;
-import dev.cairn.http2.Reservation;
+import dev.cairn.http2.RequestReservation;
 import dev.cairn.threads.FairExecutor;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.calls.RequestLimits;
@@ -59,7 +59,7 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     private Runnable whenDecoded = () -> {};
 
     /** The memory of the dense request that is next, or was the only one. */
-    private @Nullable Reservation dense;
+    private @Nullable RequestReservation dense;
 
     /** The text of that request, unless it is counted as a body. */
     private final Holding denseText;

@@ -8,7 +8,7 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.http2.DenseRequests;
-import dev.cairn.http2.Reservation;
+import dev.cairn.http2.RequestReservation;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -169,7 +169,7 @@ class DenseRequestsTest {
     @EnumSource
     void shouldLetARequestWaitUntilItsObjectsFit(Client client) {
         decoderFree.complete(null);
-        Reservation blocker = takeRoomForDecoding();
+        RequestReservation blocker = takeRoomForDecoding();
         long before = port.memory().bytesTaken();
         Call call = start(client);
         await().until(() -> port.memory().bytesTaken() > before + 2 * FIELDS);
@@ -182,8 +182,8 @@ class DenseRequestsTest {
         awaitRelease();
     }
 
-    private Reservation takeRoomForDecoding() {
-        Reservation blocker =
+    private RequestReservation takeRoomForDecoding() {
+        RequestReservation blocker =
                 port.memory().open(null, Runnable::run, check -> {}, () -> {}).toDecode();
         assertThat(blocker.request(port.memory().requestBytesMax() / 2, () -> {}))
                 .isTrue();
@@ -198,7 +198,7 @@ class DenseRequestsTest {
                         .answer()
                         .join())
                 .isEqualTo("OK");
-        Reservation blocker = takeRoomForDecoding();
+        RequestReservation blocker = takeRoomForDecoding();
 
         request.setUnknownFields(padding(DenseRequests.INLINE_FIELDS_MAX * 3 / 4));
         Call call = grpc(LeaseGrpc.getLeaseRevokeMethod(), List.of(request.build()));

@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * connection.
  */
 public final class KeyHandlers {
+    /** The value of a write is held as text and as a proposal. */
+    private static final int BODY_COPIES = 2;
+
     private static final String ROOT = "/v2/keys";
     private static final Set<String> METHODS = Set.of("HEAD", "GET", "PUT", "POST", "DELETE");
     private static final String JSON = "application/json";
@@ -37,17 +39,17 @@ public final class KeyHandlers {
     private final String clusterId;
     private final KeyAccess access;
     private final KeyOperations operations;
-    private final BiFunction<Executor, BooleanSupplier, V3Store> store;
+    private final BiFunction<HttpConnection, BooleanSupplier, V3Store> store;
 
     /**
-     * @param store creates the store for one request, whose results are delivered on the executor, and whose watches
-     *     end when the request is no longer permitted
+     * @param store creates the store for one request, whose results are delivered on the connection's event loop, and
+     *     whose watches end when the request is no longer permitted
      */
     public KeyHandlers(
             String clusterId,
             KeyAccess access,
             KeyOperations operations,
-            BiFunction<Executor, BooleanSupplier, V3Store> store,
+            BiFunction<HttpConnection, BooleanSupplier, V3Store> store,
             Clocks clocks) {
         this.keys = new KeysApi(clocks);
         this.operations = operations;
@@ -84,18 +86,27 @@ public final class KeyHandlers {
         // A connection reports its loss only to a task that it has by then, and a reply holds a watcher or memory.
         CompletableFuture<@Nullable Void> lost = new CompletableFuture<>();
         connection.whenLost(() -> lost.complete(null));
-        return access.permits(request, asked)
+        CompletionStage<HttpResponse> response = access.permits(request, asked)
                 .thenComposeAsync(
                         permitted -> permitted.getAsBoolean()
                                 ? serve(asked, permitted, connection, lost)
                                 : CompletableFuture.completedFuture(whole(KeysApi.refused(
                                         new V2Error(ErrorCode.UNAUTHORIZED, "Insufficient credentials", 0)))),
                         connection.eventLoop());
+        long heldBytes = (long) BODY_COPIES * request.body().length;
+        if (heldBytes > 0) {
+            // A write goes on without its client.
+            lost.thenRun(() -> {
+                Runnable endCount = connection.memory().countAbandoned(heldBytes);
+                response.whenComplete((reply, failure) -> endCount.run());
+            });
+        }
+        return response;
     }
 
     private CompletionStage<HttpResponse> serve(
             KeyRequest asked, BooleanSupplier permitted, HttpConnection connection, CompletionStage<?> lost) {
-        V3Store v3 = store.apply(connection.eventLoop(), permitted);
+        V3Store v3 = store.apply(connection, permitted);
         lost.thenRun(v3::abandon);
         return keys.serve(asked, v3).handle((reply, failure) -> {
             if (failure != null) {

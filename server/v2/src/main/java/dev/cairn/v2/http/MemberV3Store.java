@@ -3,11 +3,11 @@ package dev.cairn.v2.http;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberStatus;
+import dev.cairn.memory.MemoryQueue.Ticket;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KeyRange;
-import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.ResponseShare;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -22,7 +22,6 @@ import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.rpc.Outcomes;
-import dev.cairn.rpc.WaitingReads;
 import dev.cairn.rpc.concurrency.MemberCalls;
 import dev.cairn.rpc.concurrency.Reply;
 import dev.cairn.v2.Layout;
@@ -48,20 +47,16 @@ public final class MemberV3Store implements V3Store {
     /** The maximum length of a response with more than one key. */
     private static final int PAGE_BYTES_MAX = 4 << 20;
 
-    private final WaitingReads waiting;
+    private final ResponseLanes lanes;
     private final MemberCalls calls;
     private final MemberStatus status;
     private final Executor callbacks;
     private final Executor readers;
     private final AuditLog audit;
 
-    private ResponseShare held;
-
-    /** The part of {@link #held} that was awaited and is not used yet. */
-    private long unusedBytes;
-
-    private long neededBytes;
-    private volatile boolean abandoned;
+    private ResponseReservation held;
+    private @Nullable Ticket awaited;
+    private boolean abandoned;
 
     /**
      * @param callbacks runs the callbacks of the calls
@@ -73,9 +68,9 @@ public final class MemberV3Store implements V3Store {
             Executor callbacks,
             Executor readers,
             AuditLog audit,
-            WaitingReads waiting) {
-        this.waiting = waiting;
-        this.held = ResponseShare.of(waiting.account());
+            ResponseLanes lanes) {
+        this.lanes = lanes;
+        this.held = ResponseReservation.of(lanes, null);
         this.audit = audit;
         this.calls = calls;
         this.status = status;
@@ -85,7 +80,7 @@ public final class MemberV3Store implements V3Store {
 
     @Override
     public CompletionStage<RangeResponse> range(RangeRequest request) {
-        ResponseShare memory = ResponseShare.urgent(waiting.account());
+        ResponseReservation memory = ResponseReservation.urgent(lanes.account());
         int bytesMax = request.getLimit() == 1 ? Integer.MAX_VALUE : PAGE_BYTES_MAX;
         MethodDescriptor<RangeRequest, Optional<RangeResponse>> method = KVGrpc.getRangeMethod().toBuilder(
                         KVGrpc.getRangeMethod().getRequestMarshaller(), new BoundedMarshaller(bytesMax, memory))
@@ -114,19 +109,15 @@ public final class MemberV3Store implements V3Store {
      *
      * @param memory reserves the length of the response
      */
-    private record BoundedMarshaller(int bytesMax, ResponseShare memory)
+    private record BoundedMarshaller(int bytesMax, ResponseReservation memory)
             implements MethodDescriptor.Marshaller<Optional<RangeResponse>> {
         @Override
         public Optional<RangeResponse> parse(InputStream encoded) {
             try {
                 int length = encoded.available();
-                if (length > bytesMax) {
-                    return Optional.empty();
-                }
-                memory.take(length);
-                return Optional.of(RangeResponse.parseFrom(encoded));
-            } catch (KvException e) {
-                return Optional.empty();
+                return length <= bytesMax && memory.tryTake(length)
+                        ? Optional.of(RangeResponse.parseFrom(encoded))
+                        : Optional.empty();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -207,43 +198,38 @@ public final class MemberV3Store implements V3Store {
 
     @Override
     public void hold(long bytes) {
-        try {
-            held.take(Math.max(0, bytes - unusedBytes));
-            unusedBytes = Math.max(0, unusedBytes - bytes);
-        } catch (KvException e) {
-            neededBytes = e.neededBytes();
+        if (!held.tryTake(bytes)) {
             throw new V3Failure(V3Failure.Kind.NO_ROOM, EtcdError.RESPONSE_TOO_LARGE.message());
         }
     }
 
     @Override
     public CompletionStage<?> awaitRoom() {
+        CompletableFuture<@Nullable Void> granted = new CompletableFuture<>();
+        Ticket ticket = held.nextTicket(() -> granted.complete(null));
         release();
-        CompletableFuture<ResponseShare> room = new CompletableFuture<>();
-        // All requests of v2 share one turn.
-        waiting.reserve(
-                neededBytes,
-                MemberV3Store.class,
-                Completion.of(room::complete, error -> room.completeExceptionally(tooLarge()), () -> abandoned));
-        return room.whenCompleteAsync(
-                (share, failure) -> {
-                    if (failure == null) {
-                        held = share;
-                        unusedBytes = neededBytes;
-                    }
-                },
-                callbacks);
+        if (ticket == null || abandoned) {
+            return CompletableFuture.failedFuture(tooLarge());
+        }
+        awaited = ticket;
+        if (ticket.request()) {
+            granted.complete(null);
+        }
+        return granted.thenRunAsync(() -> held = ResponseReservation.of(lanes, ticket), callbacks);
     }
 
     @Override
     public void abandon() {
         abandoned = true;
+        if (awaited != null) {
+            awaited.cancel();
+        }
     }
 
     @Override
     public void release() {
         held.close();
-        unusedBytes = 0;
+        held = ResponseReservation.of(lanes, null);
     }
 
     @Override

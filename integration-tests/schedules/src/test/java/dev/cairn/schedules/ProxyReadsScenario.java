@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
-import dev.cairn.proxy.rpc.ResponseTurns;
-import dev.cairn.proxy.rpc.ResponseTurns.Ticket;
-import dev.cairn.proxy.rpc.ResponseTurns.Verdict;
+import dev.cairn.memory.ResponseLanes;
+import dev.cairn.proxy.rpc.ArrivingResponse;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,18 +15,17 @@ import java.util.concurrent.ExecutorService;
 
 /**
  * Long reads of the proxy move between the event loops of a member and of their clients, which cancel some of them.
- * Each of the others is answered, and all memory returns. No timer runs, so each turn must be passed on by its holder.
+ * Each of the others is answered, and all memory returns. No timer runs.
  */
-final class ProxyTurnsScenario {
+final class ProxyReadsScenario {
     private static final int READS = 5;
     private static final int PARTS = 2;
 
     private final Schedule schedule;
     private final MemoryAccount account = MemoryPlan.ofProxy(64 << 20).account(MemoryUse.RESPONSES);
-    private final ResponseTurns turns = new ResponseTurns(account, check -> {});
     private final Set<Read> ended = ConcurrentHashMap.newKeySet();
 
-    ProxyTurnsScenario(Schedule schedule) {
+    ProxyReadsScenario(Schedule schedule) {
         this.schedule = schedule;
     }
 
@@ -35,8 +33,7 @@ final class ProxyTurnsScenario {
         ExecutorService member = schedule.newLoop("member");
         List<ExecutorService> clients = List.of(schedule.newLoop("client-0"), schedule.newLoop("client-1"));
         for (int i = 0; i < READS; i++) {
-            // The shorter reads need a turn only beside others, and the longer ones always.
-            long partBytes = account.limit() / (schedule.oneIn(3) ? 8 : 5);
+            long partBytes = account.capacityAtRest() / (schedule.oneIn(3) ? 8 : 3);
             Read read = new Read(member, clients.get(schedule.below(clients.size())), partBytes);
             read.client.execute(read::send);
             if (schedule.oneIn(2)) {
@@ -54,7 +51,7 @@ final class ProxyTurnsScenario {
         final Executor client;
         private final Executor member;
         private final long partBytes;
-        private final Ticket ticket = turns.newTicket();
+        private final ArrivingResponse arriving = new ArrivingResponse(ResponseLanes.ofConnection(account));
 
         Read(Executor member, Executor client, long partBytes) {
             this.member = member;
@@ -63,23 +60,22 @@ final class ProxyTurnsScenario {
         }
 
         void send() {
+            arriving.beginRead();
             member.execute(() -> receive(1));
         }
 
         void cancel() {
-            ticket.end();
+            arriving.end();
             ended.add(this);
         }
 
         private void receive(int part) {
-            Verdict verdict = ticket.add(partBytes, true);
-            if (verdict == Verdict.POSTPONE) {
-                member.execute(() -> ticket.awaitTurn(() -> client.execute(this::send)));
-            } else if (verdict == Verdict.RECEIVE && part < PARTS) {
+            if (!arriving.tryResize(part * partBytes)) {
+                member.execute(() -> arriving.awaitMemory(() -> client.execute(this::send)));
+            } else if (part < PARTS) {
                 member.execute(() -> receive(part + 1));
-            } else if (verdict == Verdict.RECEIVE) {
-                ticket.received();
-                ticket.endOn(client);
+            } else {
+                client.execute(arriving::end);
                 ended.add(this);
             }
         }

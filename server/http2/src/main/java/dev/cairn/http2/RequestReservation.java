@@ -1,9 +1,10 @@
 package dev.cairn.http2;
 
+import dev.cairn.memory.MemoryQueue;
 import org.jspecify.annotations.Nullable;
 
 /** The memory of one request, for which it can wait. Used once, and confined to the connection's event loop. */
-public final class Reservation {
+public final class RequestReservation {
     /** A complete request that is open for more checks has outlasted the default timeout of a write. */
     private static final int LASTING_CHECKS = 7;
 
@@ -15,16 +16,16 @@ public final class Reservation {
     }
 
     private final ConnectionMemory connection;
-    private final Admission.Lane lane;
+    private final MemoryQueue.Lane lane;
 
     /** Counts a request that has no ticket: a short one, or one that lasts. */
     private Holding direct;
 
-    private Admission.@Nullable Ticket ticket;
+    private MemoryQueue.@Nullable Ticket ticket;
     private State state = State.NEW;
     private int completeChecks;
 
-    Reservation(ConnectionMemory connection, Admission.Lane lane, Holding direct) {
+    RequestReservation(ConnectionMemory connection, MemoryQueue.Lane lane, Holding direct) {
         this.connection = connection;
         this.lane = lane;
         this.direct = direct;
@@ -35,7 +36,7 @@ public final class Reservation {
      * the reservation is released before.
      */
     public boolean request(long bytes, Runnable whenGranted) {
-        if (bytes <= Admission.SHORT_BYTES && !connection.isCrowdedWithRequests()) {
+        if (bytes <= MemoryQueue.SHORT_BYTES && !connection.isCrowdedWithRequests()) {
             state = State.GRANTED;
             direct.resize(bytes);
             return true;
@@ -44,7 +45,7 @@ public final class Reservation {
         if (!connection.track(this)) {
             return false;
         }
-        ticket = lane.newTicket(bytes, true, () -> connection.execute(() -> wake(whenGranted)));
+        ticket = lane.newTicket(bytes, () -> connection.execute(() -> wake(whenGranted)));
         if (ticket.request()) {
             onGranted();
         }
