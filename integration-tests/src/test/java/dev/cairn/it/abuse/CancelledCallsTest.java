@@ -2,7 +2,6 @@ package dev.cairn.it.abuse;
 
 import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -16,8 +15,6 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.testing.Ports;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,7 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,6 +42,9 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 class CancelledCallsTest {
     private static final int CALLS = 100;
+    private static final int LONG_BYTES = 1_000_000;
+    private static final Pattern REQUEST_BYTES =
+            Pattern.compile("cairn_memory_used_bytes\\{account=\"requests\"} (\\S+)");
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
     private ServerProcess server;
@@ -92,27 +93,34 @@ class CancelledCallsTest {
 
     /** The member finds cancelled calls only once in a tick. Until then, their requests must make later ones wait. */
     @Test
-    void shouldCountCancelledRequestsUntilTheyAreDropped() {
+    void shouldCountCancelledRequestsUntilTheyAreDropped() throws Exception {
         startWithoutQuorum(10_000);
         RangeRequest large = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFrom(new byte[1_000_000]))
+                .setKey(ByteString.copyFrom(new byte[LONG_BYTES]))
                 .build();
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+        KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(channel);
+        RangeRequest get = RangeRequest.newBuilder().setKey(bytes("k")).setSerializable(true).build();
+        kv.range(get).get();
+        long idle = liveRanges();
+        List<Future<?>> calls = List.of(kv.range(large), kv.range(large), kv.range(large));
+        await().atMost(LIMIT).until(() -> liveRanges() - idle >= calls.size());
 
-        for (int i = 0; i < 150; i++) {
-            assertThatThrownBy(() ->
-                            kv.withDeadlineAfter(30, TimeUnit.MILLISECONDS).range(large))
-                    .isInstanceOfSatisfying(
-                            StatusRuntimeException.class,
-                            e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED));
-        }
+        calls.forEach(call -> call.cancel(true));
+        // The member has seen the cancellations once it has answered a later call.
+        kv.range(get).get();
 
-        assertThat(kv.range(RangeRequest.newBuilder()
-                                .setKey(bytes("k"))
-                                .setSerializable(true)
-                                .build())
-                        .getCount())
-                .isZero();
+        // Both figures only fall, so the count is read first.
+        assertThat(countedBytes()).isGreaterThanOrEqualTo((liveRanges() - idle) * LONG_BYTES);
+    }
+
+    private long liveRanges() throws IOException {
+        return LiveHeap.of(server.pid()).instances(RangeRequest.class);
+    }
+
+    private long countedBytes() {
+        Matcher series = REQUEST_BYTES.matcher(server.page("/metrics"));
+        assertThat(series.find()).isTrue();
+        return (long) Double.parseDouble(series.group(1));
     }
 
     private List<Long> requests() throws IOException {
