@@ -104,6 +104,11 @@ public final class MemoryRaftStorage implements RaftStorage {
         return snapshot;
     }
 
+    /** The memory that is kept for later entries. It is at most that of the present ones. */
+    public long spareBytes() {
+        return packed.spareBytes();
+    }
+
     /** The encoded size of the entries, without the snapshot. */
     public long bytes() {
         return packed.bytes() + entries.bytes();

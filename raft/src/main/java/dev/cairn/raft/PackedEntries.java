@@ -53,6 +53,11 @@ final class PackedEntries {
         return firstIndex;
     }
 
+    /** The size of the chunks that are kept for later entries. */
+    long spareBytes() {
+        return (long) spare.size() * CHUNK_BYTES;
+    }
+
     /** The encoded size of all entries. */
     long bytes() {
         return bytes;

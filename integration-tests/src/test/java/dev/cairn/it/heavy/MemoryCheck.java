@@ -41,6 +41,7 @@ final class MemoryCheck {
         this.metricsPath = metricsPath;
         idleHeap = liveHeap();
         idle = accounts();
+        assertThat(idle).as("accounts of %s", name).isNotEmpty();
     }
 
     private Map<String, Long> accounts() {
@@ -60,12 +61,8 @@ final class MemoryCheck {
         return accounts.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    boolean showsAccounts() {
-        return !idle.isEmpty();
-    }
-
-    /** Fails if the heap has grown by more than the accounts, {@code moreBytes} and the slack. Returns the figures. */
-    String checkHeap(String moment, long moreBytes) {
+    /** Fails if the heap has grown by more than the accounts and the slack. Returns the figures. */
+    String checkHeap(String moment) {
         for (int attempt = 1; ; attempt++) {
             long before = sum(accounts());
             LiveHeap heap = liveHeap();
@@ -74,7 +71,7 @@ final class MemoryCheck {
             long excess = heap.bytes() - idleHeap.bytes() - (accounted - sum(idle));
             String figures = "%s %s: heap %d KiB, accounts %d KiB, excess %d KiB"
                     .formatted(name, moment, heap.bytes() >> 10, accounted >> 10, excess >> 10);
-            if (excess <= moreBytes + SLACK_BYTES) {
+            if (excess <= SLACK_BYTES) {
                 return figures;
             }
             if (attempt == ATTEMPTS) {

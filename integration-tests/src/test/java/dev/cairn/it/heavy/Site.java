@@ -9,8 +9,6 @@ import dev.cairn.it.process.Http;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.proxy.ProxyProcess;
-import dev.cairn.memory.MemoryPlan;
-import dev.cairn.memory.MemoryUse;
 import dev.cairn.testing.Ports;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -96,7 +94,6 @@ final class Site implements AutoCloseable {
         }
         for (int number : MEMBERS) {
             ofMembers.add(new MemoryCheck("m" + number, group.member(number)::page, "/metrics"));
-            assertThat(ofMembers.get(number).showsAccounts()).isTrue();
         }
     }
 
@@ -148,12 +145,12 @@ final class Site implements AutoCloseable {
                 other.signal("STOP");
             }
             crowd.advanceTo(Stage.MID_REQUEST, Stage.AFTER_REQUEST);
-            figures.add(ofMembers.get(number).checkHeap("held", 0));
-            if (proxied && ofProxies.get(number).showsAccounts()) {
-                figures.add(ofProxies.get(number).checkHeap("held", 0));
+            figures.add(ofMembers.get(number).checkHeap("held"));
+            if (proxied) {
+                figures.add(ofProxies.get(number).checkHeap("held"));
             }
             crowd.abandon();
-            figures.add(ofMembers.get(number).checkHeap("abandoned", 0));
+            figures.add(ofMembers.get(number).checkHeap("abandoned"));
             if (!round.hasQuorum()) {
                 other.signal("CONT");
             }
@@ -170,11 +167,7 @@ final class Site implements AutoCloseable {
             check.awaitConnectionsReleased(LIMIT);
         }
         if (proxied) {
-            // If a proxy does not show its accounts, its cache must be assumed to be full.
-            MemoryCheck check = ofProxies.get(number);
-            long cacheBytes =
-                    MemoryPlan.ofProxy(HEAP_MIB << 20).account(MemoryUse.CACHE).limit();
-            figures.add(check.checkHeap("afterwards", check.showsAccounts() ? 0 : cacheBytes));
+            figures.add(ofProxies.get(number).checkHeap("afterwards"));
         }
         checkServing(port(number, proxied ? Api.GRPC_PROXY : Api.GRPC));
         return figures.toString();

@@ -35,8 +35,8 @@ final class PendingMessage {
     }
 
     /**
-     * A message of a stream may be an event that waits for thousands of watchers. So what it does not declare as held
-     * is taken to be shared, and counts only once its client has stopped reading.
+     * An event may wait for thousands of watchers. So the parts that a message declares as shared count for their first
+     * holder, and for the others only once their clients have stopped reading.
      */
     static PendingMessage of(InputStream message, int length, boolean singleResponse, ConnectionMemory memory) {
         MemoryAccount ofAll = memory.port().responses.account;
@@ -50,9 +50,8 @@ final class PendingMessage {
             // Shared parts whose first holder is gone belong to no connection.
             return new PendingMessage(message, length, held + first, rest, () -> ofAll.take(first - parts.release()));
         }
-        return singleResponse || known != null
-                ? new PendingMessage(message, length, ConnectionStream.STREAM_BYTES + held, 0, () -> {})
-                : new PendingMessage(message, length, 0, held, () -> {});
+        long ofCall = singleResponse || known != null ? ConnectionStream.STREAM_BYTES : 0;
+        return new PendingMessage(message, length, ofCall + held, 0, () -> {});
     }
 
     /** Writes at most this many bytes of the message and returns how many. */

@@ -69,7 +69,10 @@ final class ForwardedLeases implements LeaderLessor {
     @Override
     public void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
         byte[] body = LeaseInternalRequest.newBuilder()
-                .setLeaseTimeToLiveRequest(request)
+                // Unknown fields could exceed the leader's limit for these requests.
+                .setLeaseTimeToLiveRequest(LeaseTimeToLiveRequest.newBuilder()
+                        .setID(request.getID())
+                        .setKeys(request.getKeys()))
                 .build()
                 .toByteArray();
         new LeaseRequest<LeaseTimeToLiveResponse>(LeaseForwarding.TIME_TO_LIVE, body, completion) {

@@ -173,7 +173,7 @@ public final class RaftLoop implements Duty {
             work++;
         }
         heartbeats.publish();
-        heldBytes = retention.bytes() + forwarded.bytes();
+        heldBytes = retention.bytes() + storage.spareBytes() + forwarded.bytes();
         parts.reads().applied(parts.apply().appliedIndex());
         return work;
     }

@@ -47,13 +47,7 @@ public final class QueueMetrics {
      * such a queue is the use at which clients begin to wait or to be refused.
      */
     public void register(MemoryPlan plan) {
-        for (MemoryUse use : MemoryUse.values()) {
-            if (plan.has(use)) {
-                MemoryAccount account = plan.account(use);
-                metrics.memoryUsedBytes.with(use.label()).setSupplier(account::used);
-                metrics.memoryCapacityBytes.with(use.label()).setSupplier(account::capacity);
-            }
-        }
+        metrics.showAccounts(plan);
         for (MemoryUse use : List.of(MemoryUse.LEASES, MemoryUse.USERS)) {
             MemoryAccount account = plan.account(use);
             registerBytes(use.label(), account::used, account::capacityAtRest);

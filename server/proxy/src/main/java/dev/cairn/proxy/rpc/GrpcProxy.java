@@ -127,6 +127,7 @@ public final class GrpcProxy implements AutoCloseable {
         services.add(PassThroughService.of(ElectionGrpc.getServiceDescriptor(), channel, Map.of()));
         services.add(PassThroughService.of(LockGrpc.getServiceDescriptor(), channel, Map.of()));
         calls = metrics.grpc(services, false);
+        metrics.cairn.showAccounts(memory);
         List<String> endpoints = members.endpoints();
         Executor scrapes = loops.threads().newPool("etcd-scrape", 1);
         pages = new ProxyHandlers(

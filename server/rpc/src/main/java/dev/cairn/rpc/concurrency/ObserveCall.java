@@ -12,7 +12,6 @@ import dev.cairn.proto.mvccpb.Event;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.proto.v3electionpb.LeaderResponse;
 import io.grpc.Status;
-import java.util.ArrayDeque;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If compaction overtakes a new watch, the call starts again with looking. If the caller may not read the keys at
  * the start, the stream ends without an error, as in etcd. If it loses its access later, the stream ends with the
- * reason. For a slow client the events of one watch response are queued at most: the next response is requested after
- * they have been sent.
+ * reason. The transport holds and counts the events of one watch response for a slow client. The next response is
+ * requested after they have been sent.
  *
  * <p>Confined to the event loop of the call.
  */
@@ -53,7 +52,6 @@ final class ObserveCall {
     private final MemberCalls calls;
     private final ByteString name;
     private final Output output;
-    private final ArrayDeque<LeaderResponse> unsent = new ArrayDeque<>();
 
     /** The next step after everything has been sent; null while a response is awaited. */
     private @Nullable Runnable next;
@@ -81,7 +79,6 @@ final class ObserveCall {
     void cancel() {
         ended = true;
         next = null;
-        unsent.clear();
         endWatch();
     }
 
@@ -126,24 +123,24 @@ final class ObserveCall {
     }
 
     private void sendAndWatch(ResponseHeader header, KeyValue leader) {
-        queue(header, leader);
+        send(header, leader);
         WatchCreateRequest request = WatchCreateRequest.newBuilder()
                 .setKey(leader.getKey())
                 .setStartRevision(header.getRevision() + 1)
                 .build();
-        sendThen(() -> watch(request, this::onLeaderEvents));
+        whenSent(() -> watch(request, this::onLeaderEvents));
     }
 
     private void onLeaderEvents(WatchResponse response) {
         for (Event event : response.getEventsList()) {
             if (event.getType() == Event.EventType.DELETE) {
                 endWatch();
-                sendThen(this::readLeader);
+                whenSent(this::readLeader);
                 return;
             }
-            queue(response.getHeader(), event.getKv());
+            send(response.getHeader(), event.getKv());
         }
-        sendThen(this::wantNext);
+        whenSent(this::wantNext);
     }
 
     private void watch(WatchCreateRequest request, Consumer<WatchResponse> onEvents) {
@@ -177,21 +174,18 @@ final class ObserveCall {
         }
     }
 
-    private void queue(ResponseHeader header, KeyValue leader) {
-        unsent.add(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
+    private void send(ResponseHeader header, KeyValue leader) {
+        output.send(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
     }
 
-    private void sendThen(Runnable task) {
+    private void whenSent(Runnable task) {
         next = task;
         drain();
     }
 
     private void drain() {
-        while (!unsent.isEmpty() && output.isReady()) {
-            output.send(unsent.remove());
-        }
         Runnable task = next;
-        if (unsent.isEmpty() && task != null) {
+        if (task != null && output.isReady()) {
             next = null;
             task.run();
         }

@@ -96,10 +96,9 @@ class ObserveCallTest {
         ready = false;
         watch.respond(events(11, put(kv("e/1", 5, 10, "uno")), put(kv("e/1", 5, 11, "eins"))));
         assertThat(watch.wanted).isZero();
-        assertThat(sent).containsExactly("9 one");
+        assertThat(sent).containsExactly("9 one", "11 uno", "11 eins");
         ready = true;
         call.onReady();
-        assertThat(sent).containsExactly("9 one", "11 uno", "11 eins");
         assertThat(watch.wanted).isEqualTo(1);
     }
 

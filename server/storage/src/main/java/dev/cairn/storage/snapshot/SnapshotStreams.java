@@ -1,5 +1,8 @@
 package dev.cairn.storage.snapshot;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.memory.FillLevel;
+import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
@@ -7,7 +10,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -17,12 +19,15 @@ import java.util.function.Supplier;
  *
  * <p>The executor has one thread. A stream is queued when it starts, when a time slice has left work to do, when its
  * transport is ready again, and when its client has disconnected, but it is in the queue at most once. So
- * {@link #STREAMS_MAX} bounds the queue and also the memory: each stream holds a piece of the store (1 MiB, or the
- * largest record if that is longer) and the small tables.
+ * {@link #STREAMS_MAX} bounds the queue. One backup is always possible, and further ones need room in the account of
+ * responses.
  */
 public final class SnapshotStreams {
     /** The largest number of concurrent backups. Further ones fail with {@code too many requests}. */
     public static final int STREAMS_MAX = 16;
+
+    /** What a stream holds: a piece of the store, which ends with a whole record, its chunks and the small tables. */
+    private static final int STREAM_BYTES = 4 << 20;
 
     /** How many bytes the transport may buffer before a stream pauses. */
     private static final int WAITING_BYTES_MAX = 16 * SnapshotStream.CHUNK_BYTES;
@@ -32,7 +37,10 @@ public final class SnapshotStreams {
     private final LongSupplier founding;
     private final Executor executor;
     private final LongConsumer meter;
-    private final AtomicInteger streams = new AtomicInteger();
+    private final Object lock = new Object();
+
+    @GuardedBy("lock")
+    private int streams;
 
     /**
      * @param storageVersion returns the current etcd version of the storage schema
@@ -55,8 +63,7 @@ public final class SnapshotStreams {
 
     /** Starts a backup. Must be called before the gRPC service method returns. */
     public void start(ServerCallStreamObserver<SnapshotResponse> call) {
-        if (streams.incrementAndGet() > STREAMS_MAX) {
-            streams.decrementAndGet();
+        if (!tryAdmit()) {
             call.onError(EtcdError.TOO_MANY_REQUESTS.asException());
             return;
         }
@@ -70,11 +77,33 @@ public final class SnapshotStreams {
         turn.want();
     }
 
+    private boolean tryAdmit() {
+        MemoryAccount responses = store.responseMemory();
+        synchronized (lock) {
+            if (streams > 0) {
+                if (streams == STREAMS_MAX || FillLevel.BULK.room(responses) < STREAM_BYTES) {
+                    return false;
+                }
+                responses.take(STREAM_BYTES);
+            }
+            streams++;
+            return true;
+        }
+    }
+
+    private void onEnded() {
+        synchronized (lock) {
+            if (--streams > 0) {
+                store.responseMemory().release(STREAM_BYTES);
+            }
+        }
+    }
+
     /** Queues a stream and runs its time slices. */
     private final class Turn implements Runnable {
         final SnapshotStream stream;
         private final AtomicBoolean queued = new AtomicBoolean();
-        private boolean ended;
+        private final AtomicBoolean ended = new AtomicBoolean();
 
         Turn(SnapshotStream stream) {
             this.stream = stream;
@@ -87,7 +116,14 @@ public final class SnapshotStreams {
                 } catch (RejectedExecutionException e) {
                     // The server is closing. The call ends with its connection.
                     stream.close();
+                    endOnce();
                 }
+            }
+        }
+
+        private void endOnce() {
+            if (!ended.getAndSet(true)) {
+                onEnded();
             }
         }
 
@@ -95,15 +131,14 @@ public final class SnapshotStreams {
         public void run() {
             // Cleared before the transport is checked, so that a later change queues the stream again.
             queued.set(false);
-            if (ended) {
+            if (ended.get()) {
                 return;
             }
             switch (stream.work()) {
                 case MORE_TO_DO -> want();
                 case WAITS_FOR_CLIENT -> {}
                 case ENDED -> {
-                    ended = true;
-                    streams.decrementAndGet();
+                    endOnce();
                     if (stream.isSent()) {
                         meter.accept(System.nanoTime() - stream.startedNanos());
                     }

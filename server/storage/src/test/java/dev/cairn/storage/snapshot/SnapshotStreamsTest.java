@@ -239,6 +239,29 @@ class SnapshotStreamsTest {
     }
 
     @Test
+    void shouldAllowOnlyOneStreamWhileResponsesFillTheirAccount() {
+        long others = store.responseMemory().room();
+        store.responseMemory().take(others);
+        Call first = new Call(1);
+        Call refused = new Call(1);
+        Call second = new Call(1);
+
+        streams.start(first);
+        streams.start(refused);
+        store.responseMemory().release(others);
+        streams.start(second);
+
+        assertThat(first.error).isNull();
+        assertThat(refused.error).isNotNull();
+        assertThat(second.error).isNull();
+        assertThat(store.responseMemory().used()).isPositive();
+        first.cancel();
+        second.cancel();
+        run();
+        assertThat(store.responseMemory().used()).isZero();
+    }
+
+    @Test
     void shouldRefuseStreamsBeyondTheBound() {
         List<Call> calls = new ArrayList<>();
         for (int i = 0; i < SnapshotStreams.STREAMS_MAX; i++) {

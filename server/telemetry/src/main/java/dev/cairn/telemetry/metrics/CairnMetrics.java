@@ -1,5 +1,7 @@
 package dev.cairn.telemetry.metrics;
 
+import dev.cairn.memory.MemoryPlan;
+import dev.cairn.memory.MemoryUse;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -25,8 +27,8 @@ public final class CairnMetrics {
     public final Family<Gauge> queueEntriesMax;
     public final Family<Gauge> queueBytes;
     public final Family<Gauge> queueBytesMax;
-    public final Family<Gauge> memoryUsedBytes;
-    public final Family<Gauge> memoryCapacityBytes;
+    private final Family<Gauge> memoryUsedBytes;
+    private final Family<Gauge> memoryCapacityBytes;
 
     private final Family<Gauge> loopStalled;
     private final Family<Counter> loopStalls;
@@ -70,6 +72,16 @@ public final class CairnMetrics {
         queueBytes = registry.gauges("cairn_queue_bytes", "Pending bytes of a bounded queue.", "queue");
         queueBytesMax = registry.gauges(
                 "cairn_queue_bytes_max", "Maximum number of pending bytes of a bounded queue.", "queue");
+    }
+
+    /** Adds the series of each account that the plan has. */
+    public void showAccounts(MemoryPlan plan) {
+        for (MemoryUse use : MemoryUse.values()) {
+            if (plan.has(use)) {
+                memoryUsedBytes.with(use.label()).setSupplier(plan.account(use)::used);
+                memoryCapacityBytes.with(use.label()).setSupplier(plan.account(use)::capacity);
+            }
+        }
     }
 
     /** Records that the stall of a loop has begun or ended. */

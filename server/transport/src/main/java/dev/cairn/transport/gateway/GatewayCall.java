@@ -354,9 +354,8 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
         }
     }
 
-    /** A generated message of a stream is taken to be shared with other streams, as it is over gRPC. */
     private void forwardLong(S message, InputStream encoded, int length) throws IOException {
-        long own = encoded instanceof WireMessage wire ? wire.uncountedBytes() : isSingleResponse() ? length : 0;
+        long own = encoded instanceof WireMessage wire ? wire.uncountedBytes() : length;
         long bytes = connection.memory().countOfResponse(own);
         if (connection.memory().holdResponse(bytes, isSingleResponse())) {
             output.message(new LongMessage(type(), new OpenMessage(encoded, bytes), length, preview(message, encoded)));
