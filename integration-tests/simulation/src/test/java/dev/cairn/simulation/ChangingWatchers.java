@@ -48,6 +48,13 @@ final class ChangingWatchers {
         });
     }
 
+    /** Disconnects. No new stream is opened while the run is quiet. */
+    void leave() {
+        if (stream != null && stream.isOpen()) {
+            stream.close();
+        }
+    }
+
     /** Describes what has not arrived yet; null if all has. */
     @Nullable
     String missing() {

@@ -106,7 +106,7 @@ final class HistoryRun {
             awaitService(machines);
             runFor(4 * SECOND);
             write(5);
-            return switch (kind) {
+            long stopping = switch (kind) {
                 case WRONG_KEY, WRONG_LEASE, WRONG_PERMISSION, PASSING_LEASE -> applyDifferently(kind);
                 case OLD_COPY -> returnOnOldCopy();
                 case MAJORITY_OF_OLD_COPIES -> returnToOldCopies();
@@ -114,6 +114,8 @@ final class HistoryRun {
                 case ONE_OTHER_SNAPSHOT -> restoreOneFromAnotherSnapshot();
                 case OWN_SNAPSHOTS -> restoreEachFromItsOwnSnapshot();
             };
+            IdleMemory.check(machines, scheduler);
+            return stopping;
         } catch (AssertionError e) {
             throw new AssertionError(
                     kind + ", repairs " + repairs + ": " + e.getMessage() + "\n" + scheduler.trace(), e);

@@ -209,6 +209,7 @@ final class MishapRun {
                 .filter(machine -> machine.id() != machine.address())
                 .count();
         boolean kept = machines.stream().anyMatch(machine -> machine.volume().inspect(MishapRun::isRight));
+        IdleMemory.check(machines, scheduler);
         return new Outcome(mishaps, kept, serving.size(), outageSeconds, replaced);
     }
 

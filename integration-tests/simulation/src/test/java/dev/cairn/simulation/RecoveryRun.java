@@ -165,6 +165,7 @@ final class RecoveryRun {
             check(other.id() == other.address(), other + " was replaced");
             check(other.volume().inspect(store -> has(store, "only old")), other + " has lost a write");
         }
+        IdleMemory.check(machines, scheduler);
         return new Outcome(absence, forced, successorServes);
     }
 

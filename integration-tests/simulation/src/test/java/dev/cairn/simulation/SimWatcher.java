@@ -31,6 +31,7 @@ final class SimWatcher {
     private @Nullable SimWatchStream connection;
     private long next = 1;
     private boolean steady;
+    private boolean gone;
 
     SimWatcher(Simulation simulation, SimScheduler scheduler, String key, @Nullable String end) {
         this.simulation = simulation;
@@ -44,6 +45,14 @@ final class SimWatcher {
 
     void start() {
         check();
+    }
+
+    /** Disconnects for good. */
+    void leave() {
+        gone = true;
+        if (connection != null && connection.isOpen()) {
+            connection.close();
+        }
     }
 
     /** While it is steady, it does not change the member at random. */
@@ -83,6 +92,9 @@ final class SimWatcher {
 
     private void check() {
         scheduler.after(LOOK_NANOS / 2 + random.nextLong(LOOK_NANOS), "watcher", () -> {
+            if (gone) {
+                return;
+            }
             SimWatchStream now = connection;
             if (now != null && now.isOpen() && !steady && random.nextInt(25) == 0) {
                 now.close();

@@ -415,7 +415,11 @@ final class Simulation {
             scheduler.runUntil(scheduler.now() + LATER_FAULTS_NANOS);
             comeToRest();
         }
-        return outcome();
+        Outcome outcome = outcome();
+        watchers.forEach(SimWatcher::leave);
+        streams.forEach(ChangingWatchers::leave);
+        IdleMemory.check(members(), scheduler);
+        return outcome;
     }
 
     /** Adds a learner that serves clients and is never promoted. */

@@ -52,6 +52,8 @@ public final class ServerProcess implements AutoCloseable {
     private String startTerms = "";
     private @Nullable Process process;
     private @Nullable Thread reader;
+    private @Nullable Leaks leaks;
+    private boolean frozen;
     private final Deque<String> log = new ArrayDeque<>();
 
     private ServerProcess(Path binary, Path directory, List<String> flags) {
@@ -193,6 +195,8 @@ public final class ServerProcess implements AutoCloseable {
             synchronized (log) {
                 log.clear();
             }
+            leaks = new Leaks(builder, directory);
+            frozen = false;
             started = builder.start();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -240,6 +244,7 @@ public final class ServerProcess implements AutoCloseable {
     public void signal(String name) {
         Command.run(List.of("kill", "-" + name, Long.toString(pid())), START_LIMIT)
                 .success();
+        frozen = name.equals("STOP") || (frozen && !name.equals("CONT"));
     }
 
     /** Sends SIGTERM and waits for the end; returns the exit code as a shell would report it. */
@@ -351,10 +356,16 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
+    /** Lets a running server look for {@link Leaks}, unless it is frozen, and kills it. */
     @Override
     public void close() {
         if (isRunning()) {
+            if (!frozen) {
+                Objects.requireNonNull(leaks).check(Objects.requireNonNull(process));
+            }
             kill();
+        } else if (leaks != null) {
+            leaks.collect(logTail());
         }
     }
 
@@ -389,6 +400,7 @@ public final class ServerProcess implements AutoCloseable {
         try {
             ended.waitFor();
             Objects.requireNonNull(reader).join(Duration.ofSeconds(10).toMillis());
+            Objects.requireNonNull(leaks).collect(logTail());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AssertionError("Interrupted while waiting for the end of " + binary, e);

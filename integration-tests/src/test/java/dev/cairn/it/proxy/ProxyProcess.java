@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.Leaks;
 import dev.cairn.it.process.Programs;
 import dev.cairn.testing.Ports;
 import java.io.IOException;
@@ -24,11 +25,13 @@ public final class ProxyProcess implements AutoCloseable {
     private final Process process;
     private final Path log;
     private final int port;
+    private final Leaks leaks;
 
-    private ProxyProcess(Process process, Path log, int port) {
+    private ProxyProcess(Process process, Path log, int port, Leaks leaks) {
         this.process = process;
         this.log = log;
         this.port = port;
+        this.leaks = leaks;
     }
 
     /**
@@ -58,7 +61,8 @@ public final class ProxyProcess implements AutoCloseable {
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile());
             builder.environment().putAll(variables);
-            ProxyProcess proxy = new ProxyProcess(builder.start(), log, port);
+            Leaks leaks = new Leaks(builder, directory);
+            ProxyProcess proxy = new ProxyProcess(builder.start(), log, port, leaks);
             try {
                 await().atMost(START_LIMIT)
                         .failFast("the proxy ended", () -> !proxy.process.isAlive())
@@ -104,10 +108,12 @@ public final class ProxyProcess implements AutoCloseable {
 
     @Override
     public void close() {
+        leaks.check(process);
         process.descendants().forEach(ProcessHandle::destroyForcibly);
         process.destroyForcibly();
         try {
             process.waitFor();
+            leaks.collect(log());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

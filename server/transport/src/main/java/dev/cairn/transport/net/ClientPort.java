@@ -161,6 +161,7 @@ public final class ClientPort {
                 port.bindHttp(port.http, port.gate, url, ConnectionLimit.Use.CLIENTS, pages);
             }
             port.bindMetrics(new LazyHandler(() -> content.get().metrics()));
+            LeakCheck.bound(port, plan);
             return port;
         } catch (IOException e) {
             port.stop(Duration.ZERO);
@@ -399,10 +400,12 @@ public final class ClientPort {
         await(reading);
         http.closeConnections(Duration.ofNanos(deadline - System.nanoTime()));
         cutConnections();
+        LeakCheck.stopped(this);
     }
 
     /** Stops the port at once. Calls in flight get no response. */
     public void cut() {
+        LeakCheck.cut();
         http.stop(Duration.ZERO);
         metrics.stop(Duration.ZERO);
         servers.forEach(GrpcListener::drain);
