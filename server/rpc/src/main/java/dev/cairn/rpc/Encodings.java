@@ -19,14 +19,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.AbstractList;
 import java.util.List;
-import java.util.function.Function;
 
 /** Encodes the responses outside {@code KV} that their generated classes would copy. Stateless. */
 final class Encodings {
     static final MethodDescriptor<SnapshotRequest, SnapshotResponse> SNAPSHOT =
-            encodedBy(MaintenanceGrpc.getSnapshotMethod(), Encodings::snapshotChunk);
-    static final MethodDescriptor<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> TIME_TO_LIVE =
-            encodedBy(LeaseGrpc.getLeaseTimeToLiveMethod(), Encodings::timeToLive);
+            MaintenanceGrpc.getSnapshotMethod().toBuilder(
+                            MaintenanceGrpc.getSnapshotMethod().getRequestMarshaller(),
+                            WireMessage.marshaller(Encodings::snapshotChunk))
+                    .build();
+    static final MethodDescriptor<LeaseTimeToLiveRequest, WireMessage> TIME_TO_LIVE =
+            WireMessage.method(LeaseGrpc.getLeaseTimeToLiveMethod());
     static final MethodDescriptor.Marshaller<EncodedResponse> WATCH_RESPONSES =
             WireMessage.marshaller(Encodings::watchResponse);
 
@@ -34,12 +36,6 @@ final class Encodings {
     private static final int KEYS_MIN = 1000;
 
     private Encodings() {}
-
-    private static <Q, R> MethodDescriptor<Q, R> encodedBy(
-            MethodDescriptor<Q, R> generated, Function<R, WireMessage> encoder) {
-        return generated.toBuilder(generated.getRequestMarshaller(), WireMessage.marshaller(encoder))
-                .build();
-    }
 
     interface Fields {
         void writeTo(CodedOutputStream out) throws IOException;
@@ -75,11 +71,11 @@ final class Encodings {
         return WireMessage.ofParts(outline, List.of(head, blob, tail), size, size, ResponseReservation.UNCOUNTED);
     }
 
-    /** A lease may have a million keys, which are encoded one by one. */
-    private static WireMessage timeToLive(LeaseTimeToLiveResponse response) {
+    /** A lease may have a million keys, which are encoded one by one. The reservation has counted them. */
+    static WireMessage timeToLive(LeaseTimeToLiveResponse response, ResponseReservation memory) {
         List<ByteString> keys = response.getKeysList();
         if (keys.size() < KEYS_MIN) {
-            return WireMessage.of(response, ResponseReservation.UNCOUNTED);
+            return WireMessage.of(response, memory);
         }
         LeaseTimeToLiveResponse outline = response.toBuilder().clearKeys().build();
         List<ByteString> parts = new AbstractList<>() {
@@ -93,12 +89,7 @@ final class Encodings {
                 return 1 + keys.size();
             }
         };
-        return WireMessage.ofParts(
-                outline,
-                parts,
-                response.getSerializedSize(),
-                response.getSerializedSize(),
-                ResponseReservation.UNCOUNTED);
+        return WireMessage.ofParts(outline, parts, response.getSerializedSize(), 0, memory);
     }
 
     private static ByteString keyField(ByteString key) {

@@ -42,7 +42,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code etcdserverpb.Lease}. Grants and revocations go through the log; renewals only change a time in the leader's
@@ -148,75 +147,84 @@ public final class LeaseService {
         return new KeepAliveCall(leader, earlyRenewals, renewals, headers, access, stream);
     }
 
-    void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> call) {
-        Caller caller = Caller.current();
-        ResponseAttempts attempts = new ResponseAttempts(call, caller, otherCallers);
-        Completion<LeaseTimeToLiveResponse> completion = Calls.answering(call, Function.identity());
-        reads.await(completion.after(index -> {
-            long usersRevision = access.revision();
-            Consumer<AuthInfo> permitted = who -> timeToLive(request, attempts, caller, completion.after(response -> {
-                // The permissions by which the keys were checked have changed in the meantime. The age of the
-                // caller's token does not matter here.
-                if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
-                    completion.fail(EtcdError.AUTH_OLD_REVISION);
-                } else if (!access.mayListAttached(who, response.getKeysList())) {
-                    // A key was attached after the check.
-                    completion.fail(EtcdError.PERMISSION_DENIED);
-                } else {
-                    completion.complete(response);
-                }
-            }));
-            access.check(Operation.LEASE_TIME_TO_LIVE, request, caller.credentials(), completion.after(permitted));
-        }));
+    void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<WireMessage> call) {
+        new TimeToLiveCall(request, call).start();
     }
 
-    private void timeToLive(
-            LeaseTimeToLiveRequest request,
-            ResponseAttempts attempts,
-            Caller caller,
-            Completion<LeaseTimeToLiveResponse> completion) {
-        Runnable repeat = () -> timeToLive(request, attempts, caller, completion);
-        if (!lessor.isPrimary()) {
-            attempts.run(memory -> forward(request, memory, completion), repeat);
-            return;
+    /** One {@code LeaseTimeToLive}. Its steps run one after the other, on any thread. */
+    private final class TimeToLiveCall extends Calls.Forwarding<AuthInfo> {
+        private final LeaseTimeToLiveRequest request;
+        private final StreamObserver<WireMessage> call;
+        private final Caller caller = Caller.current();
+        private final ResponseAttempts attempts;
+        private long usersRevision;
+
+        TimeToLiveCall(LeaseTimeToLiveRequest request, StreamObserver<WireMessage> call) {
+            super(call);
+            this.request = request;
+            this.call = call;
+            this.attempts = new ResponseAttempts(call, caller, otherCallers);
         }
-        ResponseAttempts.Attempt lookUp = memory -> {
+
+        void start() {
+            reads.await(after(index -> {
+                usersRevision = access.revision();
+                access.check(Operation.LEASE_TIME_TO_LIVE, request, caller.credentials(), this);
+            }));
+        }
+
+        @Override
+        public void complete(AuthInfo who) {
+            Runnable repeat = () -> complete(who);
+            if (lessor.isPrimary()) {
+                attempts.runOn(
+                        TimeToLives.executorFor(lessor, request, readers), memory -> lookUp(who, memory), repeat);
+            } else {
+                attempts.run(memory -> forward(who, memory), repeat);
+            }
+        }
+
+        private void lookUp(AuthInfo who, ResponseReservation memory) throws KvException {
             KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, 1));
+            FailPoint.BEFORE_LOOKUP_WHEN_LEASE_TIME_TO_LIVE.hit();
             try {
-                LeaseTimeToLiveResponse response = timeToLive(request);
+                LeaseTimeToLiveResponse.Builder response = TimeToLives.lookUp(lessor, request);
                 if (response != null) {
-                    completion.complete(response);
+                    answer(who, response, memory);
                 } else {
-                    attachedKeys.await(caller.eventLoop(), completion.after(known -> repeat.run()));
+                    attachedKeys.await(caller.eventLoop(), after(known -> complete(who)));
                 }
             } catch (LeaseException e) {
-                forward(request, memory, completion);
+                forward(who, memory);
             }
-        };
-        attempts.runOn(TimeToLives.executorFor(lessor, request, readers), lookUp, repeat);
-    }
+        }
 
-    private void forward(
-            LeaseTimeToLiveRequest request, ResponseReservation memory, Completion<LeaseTimeToLiveResponse> completion)
-            throws KvException {
-        KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
-        memory.handOver();
-        leader.timeToLive(
-                request,
-                Completion.of(
-                        answer -> {
-                            try {
-                                completion.complete(answer.toBuilder()
-                                        .setHeader(headers.current())
-                                        .build());
-                            } finally {
-                                memory.closeAsOwner();
-                            }
-                        },
-                        error -> {
-                            memory.closeAsOwner();
-                            completion.fail(error);
-                        }));
+        private void forward(AuthInfo who, ResponseReservation memory) throws KvException {
+            KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
+            memory.handOver();
+            leader.timeToLive(request, Completion.of(response -> answer(who, response.toBuilder(), memory), error -> {
+                memory.closeAsOwner();
+                fail(error);
+            }));
+        }
+
+        private void answer(AuthInfo who, LeaseTimeToLiveResponse.Builder found, ResponseReservation memory) {
+            LeaseTimeToLiveResponse response =
+                    found.setHeader(headers.current()).build();
+            WireMessage message = Encodings.timeToLive(response, memory);
+            // The permissions by which the keys were checked have changed in the meantime. The age of the caller's
+            // token does not matter here.
+            if (request.getKeys() && access.isOn() && access.revision() != usersRevision) {
+                message.close();
+                fail(EtcdError.AUTH_OLD_REVISION);
+            } else if (!access.mayListAttached(who, response.getKeysList())) {
+                // A key was attached after the check.
+                message.close();
+                fail(EtcdError.PERMISSION_DENIED);
+            } else {
+                Calls.answer(call, message);
+            }
+        }
     }
 
     void leaseLeases(LeaseLeasesRequest request, StreamObserver<WireMessage> call) {
@@ -238,12 +246,5 @@ public final class LeaseService {
                 memory ->
                         Calls.answer(call, ResponseAttempts.reserved(LeaseList.of(headers.current(), lessor, memory))),
                 () -> list(call, attempts));
-    }
-
-    /** The answer from this member's state; null when keys are requested and not attached yet. */
-    private @Nullable LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request) throws LeaseException {
-        FailPoint.BEFORE_LOOKUP_WHEN_LEASE_TIME_TO_LIVE.hit();
-        LeaseTimeToLiveResponse.Builder response = TimeToLives.lookUp(lessor, request);
-        return response == null ? null : response.setHeader(headers.current()).build();
     }
 }

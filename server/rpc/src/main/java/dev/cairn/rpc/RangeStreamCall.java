@@ -118,8 +118,13 @@ final class RangeStreamCall {
     private void attemptChunk(RangeReader source) {
         synchronized (lock) {
             reader = null;
-            attempts.run(memory -> sendChunk(source, memory), () -> resume(source));
         }
+        ResponseAttempts.Attempt chunk = memory -> {
+            synchronized (lock) {
+                sendChunk(source, memory);
+            }
+        };
+        attempts.run(chunk, () -> resume(source));
     }
 
     /** Repeats the chunk that found no memory even if the transport is not ready, because its ticket is granted. */
@@ -138,7 +143,7 @@ final class RangeStreamCall {
         }
     }
 
-    @SuppressWarnings("GuardedBy") // The attempt runs on the thread that holds the lock.
+    @GuardedBy("lock")
     private void sendChunk(RangeReader source, ResponseReservation memory) throws KvException {
         FailPoint.BEFORE_RANGE_STREAM_CHUNK.hit();
         RangeResult piece = source.next(chunkKeys, memory);

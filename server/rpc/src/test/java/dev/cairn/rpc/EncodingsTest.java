@@ -3,6 +3,7 @@ package dev.cairn.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import java.io.IOException;
@@ -22,7 +23,7 @@ class EncodingsTest {
         for (int i = 0; i < keys; i++) {
             response.addKeys(ByteString.copyFromUtf8("k".repeat(i % 300) + i));
         }
-        try (InputStream written = Encodings.TIME_TO_LIVE.streamResponse(response.build())) {
+        try (InputStream written = Encodings.timeToLive(response.build(), ResponseReservation.UNCOUNTED)) {
             assertThat(written.readAllBytes()).isEqualTo(response.build().toByteArray());
         }
     }

@@ -2,6 +2,7 @@ package dev.cairn.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.http2.WireMessage;
 import dev.cairn.transport.calls.CallAttributes;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
@@ -49,7 +50,13 @@ public final class RecordedCall<Q, R> extends ServerCall<Q, R> {
 
     @Override
     public void sendMessage(R message) {
-        responses.add(message);
+        if (message instanceof WireMessage encoded) {
+            try (encoded) {
+                responses.add(method.parseResponse(encoded));
+            }
+        } else {
+            responses.add(message);
+        }
     }
 
     @Override
