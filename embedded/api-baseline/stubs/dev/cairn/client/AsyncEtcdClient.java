@@ -15,24 +15,21 @@ public interface AsyncEtcdClient {
     CompletableFuture<Long> delete(KeyRange keys);
     CompletableFuture<TxnResult> commit(Txn txn);
     CompletableFuture<Lease> lease();
-    @Deprecated CompletableFuture<Lock> lock(String name);
-    @Deprecated CompletableFuture<Leadership> campaign(String election, String value);
-    default CompletableFuture<List<KeyValue>> scan(Query query) { throw new Error(); }
+    CompletableFuture<List<KeyValue>> scan(Query query);
     default CompletableFuture<Long> put(String key, byte[] value) { throw new Error(); }
     default CompletableFuture<Long> put(String key, String value, Lease lease) { throw new Error(); }
     default CompletableFuture<Long> put(String key, String value, Duration ttl) { throw new Error(); }
-    default CompletableFuture<Boolean> delete(String key) { throw new Error(); }
-    default CompletableFuture<Void> compact(long revision) { throw new Error(); }
-    default CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options) { throw new Error(); }
-    @Deprecated default CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) { throw new Error(); }
-    default CompletableFuture<Optional<String>> leader(String election) { throw new Error(); }
+    CompletableFuture<Boolean> delete(String key);
+    CompletableFuture<Void> compact(long revision);
+    CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options);
+    CompletableFuture<Optional<String>> leader(String election);
 
-    default <T> CompletableFuture<T> withLock(String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) { throw new Error(); }
-    default CompletableFuture<KeyCache> cache(String prefix) { throw new Error(); }
+    <T> CompletableFuture<T> withLock(String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work);
+    CompletableFuture<KeyCache> cache(String prefix);
     default CompletableFuture<Long> count(KeyRange keys) { throw new Error(); }
-    default CompletableFuture<Page> select(Selection selection) { throw new Error(); }
-    default CompletableFuture<NestedTxn.Result> commitNested(NestedTxn txn) { throw new Error(); }
-    default CompletableFuture<Watch<Changes>> changes(WatchQuery query) { throw new Error(); }
-    default AsyncLeases leases() { throw new Error(); }
-    default AsyncEtcdAdmin admin() { throw new Error(); }
+    CompletableFuture<Page> select(Selection selection);
+    CompletableFuture<NestedTxn.Result> commitNested(NestedTxn txn);
+    CompletableFuture<Watch<Changes>> changes(WatchQuery query);
+    AsyncLeases leases();
+    AsyncEtcdAdmin admin();
 }

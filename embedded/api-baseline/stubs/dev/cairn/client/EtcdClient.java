@@ -34,23 +34,23 @@ public interface EtcdClient extends AutoCloseable {
     EtcdClient withTimeout(Duration timeout);
     EtcdClient withSessionTtl(Duration ttl);
     default long put(String key, String value, Duration ttl) { throw new Error(); }
-    default Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed) { throw new Error(); }
-    default void addQuorumListener(Consumer<Boolean> listener) { throw new Error(); }
-    default void removeQuorumListener(Consumer<Boolean> listener) { throw new Error(); }
+    Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed);
+    void addQuorumListener(Consumer<Boolean> listener);
+    void removeQuorumListener(Consumer<Boolean> listener);
 
-    default <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work) throws E, InterruptedException, TimeoutException { throw new Error(); }
-    default KeptKey keep(String key, String value) { throw new Error(); }
-    default KeyCache cache(String prefix) { throw new Error(); }
+    <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work) throws E, InterruptedException, TimeoutException;
+    KeptKey keep(String key, String value);
+    KeyCache cache(String prefix);
     default void close() { throw new Error(); }
     static EtcdClient connect(String... endpoints) { throw new Error(); }
     static EtcdClientBuilder builder() { throw new Error(); }
     default long count(KeyRange keys) { throw new Error(); }
-    default Page select(Selection selection) { throw new Error(); }
-    default NestedTxn.Result commitNested(NestedTxn txn) { throw new Error(); }
-    default Watch<Changes> changes(WatchQuery query) { throw new Error(); }
-    default Leases leases() { throw new Error(); }
+    Page select(Selection selection);
+    NestedTxn.Result commitNested(NestedTxn txn);
+    Watch<Changes> changes(WatchQuery query);
+    Leases leases();
     default <E extends Exception> void runWithLock(String name, Duration wait, LockedAction<E> action) throws E, InterruptedException, TimeoutException { throw new Error(); }
-    default EtcdAdmin admin() { throw new Error(); }
-    default ClientStatistics statistics() { throw new Error(); }
-    default EtcdClient withExecutor(Executor executor) { throw new Error(); }
+    EtcdAdmin admin();
+    ClientStatistics statistics();
+    EtcdClient withExecutor(Executor executor);
 }

@@ -6,5 +6,5 @@ public interface KeptKey extends AutoCloseable {
     CompletableFuture<Void> ended();
     void close();
     default void update(String value) { throw new Error(); }
-    default void update(byte[] value) { throw new Error(); }
+    void update(byte[] value);
 }

@@ -13,5 +13,5 @@ public interface KeyCache extends AutoCloseable {
     CompletableFuture<Void> ended();
     void close();
     record Update(View view, List<Event> events) {}
-    default Watch<Update> updates() { throw new Error(); }
+    Watch<Update> updates();
 }

@@ -1,5 +1,6 @@
 package consumer.cost;
 
+import java.util.concurrent.CompletableFuture;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyRange;
@@ -40,9 +41,8 @@ final class CairnApplication implements Application {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // The lock is never won, so nobody has to release it.
     public void queueFor(String lock) {
-        client.async().lock(lock);
+        client.async().withLock(lock, Duration.ofDays(1), CompletableFuture::completedFuture);
     }
 
     @Override

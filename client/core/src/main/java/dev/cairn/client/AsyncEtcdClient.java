@@ -28,14 +28,10 @@ public interface AsyncEtcdClient {
     }
 
     /** See {@link EtcdClient#select}. */
-    default CompletableFuture<Page> select(Selection selection) {
-        throw new UnsupportedOperationException("select");
-    }
+    CompletableFuture<Page> select(Selection selection);
 
     /** See {@link EtcdClient#scan}. Reads all keys at once, up to a quarter of the memory budget. */
-    default CompletableFuture<List<KeyValue>> scan(Query query) {
-        throw new UnsupportedOperationException("scan");
-    }
+    CompletableFuture<List<KeyValue>> scan(Query query);
 
     /** See {@link EtcdClient#put(String, String)}. */
     default CompletableFuture<Long> put(String key, String value) {
@@ -61,9 +57,7 @@ public interface AsyncEtcdClient {
     CompletableFuture<Long> put(Op.Put put);
 
     /** See {@link EtcdClient#delete(String)}. */
-    default CompletableFuture<Boolean> delete(String key) {
-        throw new UnsupportedOperationException("delete");
-    }
+    CompletableFuture<Boolean> delete(String key);
 
     /** See {@link EtcdClient#delete(KeyRange)}. */
     CompletableFuture<Long> delete(KeyRange keys);
@@ -72,29 +66,19 @@ public interface AsyncEtcdClient {
     CompletableFuture<TxnResult> commit(Txn txn);
 
     /** See {@link EtcdClient#commitNested}. */
-    default CompletableFuture<NestedTxn.Result> commitNested(NestedTxn txn) {
-        throw new UnsupportedOperationException("commitNested");
-    }
+    CompletableFuture<NestedTxn.Result> commitNested(NestedTxn txn);
 
     /** See {@link EtcdClient#compact}. */
-    default CompletableFuture<Void> compact(long revision) {
-        throw new UnsupportedOperationException("compact");
-    }
+    CompletableFuture<Void> compact(long revision);
 
     /** See {@link EtcdClient#watch(KeyRange, WatchOption...)}. */
-    default CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options) {
-        throw new UnsupportedOperationException("watch");
-    }
+    CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options);
 
     /** See {@link EtcdClient#changes}. */
-    default CompletableFuture<Watch<Changes>> changes(WatchQuery query) {
-        throw new UnsupportedOperationException("changes");
-    }
+    CompletableFuture<Watch<Changes>> changes(WatchQuery query);
 
     /** See {@link EtcdClient#cache}. */
-    default CompletableFuture<KeyCache> cache(String prefix) {
-        throw new UnsupportedOperationException("cache");
-    }
+    CompletableFuture<KeyCache> cache(String prefix);
 
     /** See {@link EtcdClient#lease}. */
     CompletableFuture<Lease> lease();
@@ -107,49 +91,15 @@ public interface AsyncEtcdClient {
      * <p>The result fails with a {@link java.util.concurrent.TimeoutException} if others have had the lock for the
      * whole wait, and as {@code LEASE_LOST} as soon as the lock is lost.
      */
-    default <T> CompletableFuture<T> withLock(
-            String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) {
-        throw new UnsupportedOperationException("withLock");
-    }
-
-    /**
-     * See {@link EtcdClient#lock}. Cancelling this future, or its timeout, leaves the queue.
-     *
-     * @deprecated A future that carries a lock leaks it whenever a stage is skipped. Use {@link #withLock}.
-     */
-    @Deprecated
-    CompletableFuture<Lock> lock(String name);
-
-    /**
-     * See {@link EtcdClient#tryLock}.
-     *
-     * @deprecated A future that carries a lock leaks it whenever a stage is skipped. Use {@link #withLock}.
-     */
-    @Deprecated
-    default CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) {
-        throw new UnsupportedOperationException("tryLock");
-    }
-
-    /**
-     * See {@link EtcdClient#campaign}. Cancelling this future, or its timeout, ends the candidacy.
-     *
-     * @deprecated A future that carries a lock leaks it whenever a stage is skipped. Use {@link EtcdClient#elect}.
-     */
-    @Deprecated
-    CompletableFuture<Leadership> campaign(String election, String value);
+    <T> CompletableFuture<T> withLock(
+            String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work);
 
     /** See {@link EtcdClient#leader}. */
-    default CompletableFuture<Optional<String>> leader(String election) {
-        throw new UnsupportedOperationException("leader");
-    }
+    CompletableFuture<Optional<String>> leader(String election);
 
     /** See {@link EtcdClient#leases}. */
-    default AsyncLeases leases() {
-        throw new UnsupportedOperationException("leases");
-    }
+    AsyncLeases leases();
 
     /** See {@link EtcdClient#admin}. */
-    default AsyncEtcdAdmin admin() {
-        throw new UnsupportedOperationException("admin");
-    }
+    AsyncEtcdAdmin admin();
 }

@@ -59,9 +59,7 @@ public interface EtcdClient extends AutoCloseable {
      * Reads sorted or filtered keys in one response, or fails as {@code TOO_LARGE}. {@link Page#count} is that of the
      * whole range.
      */
-    default Page select(Selection selection) {
-        throw new UnsupportedOperationException("select");
-    }
+    Page select(Selection selection);
 
     /**
      * Reads all pages at the revision of the first, each when the stream reaches it. Unless the query has a limit, the
@@ -104,9 +102,7 @@ public interface EtcdClient extends AutoCloseable {
     TxnResult commit(Txn txn);
 
     /** Runs a transaction that contains other transactions. */
-    default NestedTxn.Result commitNested(NestedTxn txn) {
-        throw new UnsupportedOperationException("commitNested");
-    }
+    NestedTxn.Result commitNested(NestedTxn txn);
 
     /** Discards the history before this revision. */
     void compact(long revision);
@@ -124,15 +120,13 @@ public interface EtcdClient extends AutoCloseable {
      * Reports changes like {@link #watch}, with a filter or reports of progress. The call waits for the cluster only if
      * the query has no revision.
      */
-    default Watch<Changes> changes(WatchQuery query) {
-        throw new UnsupportedOperationException("changes");
-    }
+    Watch<Changes> changes(WatchQuery query);
 
     /**
      * Reports the result of the query now, and again after its keys have changed. Changes that come faster than they
      * are taken are reported together, and a compaction does no harm. The keys are followed in memory, as by
-     * {@link #cache}. An item has all of them, unless the query has a limit other than 1000; if they exceed a
-     * quarter of the memory budget, the watch ends as {@code TOO_LARGE}. Does not block.
+     * {@link #cache}. An item has all of them, unless the query has a limit; if they exceed a quarter of the memory
+     * budget, the watch ends as {@code TOO_LARGE}. Does not block.
      */
     Watch<Page> observe(Query query);
 
@@ -140,26 +134,20 @@ public interface EtcdClient extends AutoCloseable {
      * Reads the keys that begin with this text, and keeps a copy of them up to date. They may take a quarter of the
      * memory budget. Like {@link #watch}, this waits for a node's first quorum.
      */
-    default KeyCache cache(String prefix) {
-        throw new UnsupportedOperationException("cache");
-    }
+    KeyCache cache(String prefix);
 
     /** Grants a lease with the {@linkplain #withSessionTtl session's TTL}, and renews it until it is closed. */
     Lease lease();
 
     /** Returns the calls for leases that are known by their IDs. */
-    default Leases leases() {
-        throw new UnsupportedOperationException("leases");
-    }
+    Leases leases();
 
     /**
      * Writes a key that lasts as long as this client, such as the registration of a service. The key has a lease with
      * the {@linkplain #withSessionTtl session's TTL}. It is written again when the lease was lost, as after an outage,
      * and when somebody deletes it. Returns after the first write.
      */
-    default KeptKey keep(String key, String value) {
-        throw new UnsupportedOperationException("keep");
-    }
+    KeptKey keep(String key, String value);
 
     /**
      * Waits for the lock without a time limit, also through outages. Callers get it in the order of their arrival,
@@ -185,10 +173,8 @@ public interface EtcdClient extends AutoCloseable {
      * @throws EtcdException {@code LEASE_LOST} if the lock was lost before the work ended. Another holder may have run
      *     beside the work
      */
-    default <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work)
-            throws E, InterruptedException, TimeoutException {
-        throw new UnsupportedOperationException("withLock");
-    }
+    <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work)
+            throws E, InterruptedException, TimeoutException;
 
     /** Runs work without a result under the lock, as {@link #withLock} does. */
     default <E extends Exception> void runWithLock(String name, Duration wait, LockedAction<E> action)
@@ -213,9 +199,7 @@ public interface EtcdClient extends AutoCloseable {
      * leadership or the candidacy. If it throws or closes the
      * leadership, the candidate resigns and queues again. {@code onDeposed} follows each term, however that ends.
      */
-    default Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed) {
-        throw new UnsupportedOperationException("elect");
-    }
+    Candidacy elect(String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed);
 
     /** Returns the value of the election's leader. */
     Optional<String> leader(String election);
@@ -229,24 +213,16 @@ public interface EtcdClient extends AutoCloseable {
      * the member ends. Without contact, watches are silent, and the results of watches and serializable reads may be
      * outdated. A slow listener skips to the latest state, but misses no loss. Does not block.
      */
-    default void addQuorumListener(Consumer<Boolean> listener) {
-        throw new UnsupportedOperationException("addQuorumListener");
-    }
+    void addQuorumListener(Consumer<Boolean> listener);
 
     /** Removes a listener. A call that has begun may still run. */
-    default void removeQuorumListener(Consumer<Boolean> listener) {
-        throw new UnsupportedOperationException("removeQuorumListener");
-    }
+    void removeQuorumListener(Consumer<Boolean> listener);
 
     /** Returns the calls for members, alarms, snapshots, users and roles. */
-    default EtcdAdmin admin() {
-        throw new UnsupportedOperationException("admin");
-    }
+    EtcdAdmin admin();
 
     /** Returns the figures of this client's connection, for a library of metrics. */
-    default ClientStatistics statistics() {
-        throw new UnsupportedOperationException("statistics");
-    }
+    ClientStatistics statistics();
 
     /** Returns the same client with methods that do not block. */
     AsyncEtcdClient async();
@@ -269,9 +245,7 @@ public interface EtcdClient extends AutoCloseable {
      * {@code ended()}, quorum listeners and the callbacks of {@link #elect} stay on the client's pool, so that a busy
      * executor cannot delay them. The client never shuts the executor down.
      */
-    default EtcdClient withExecutor(Executor executor) {
-        throw new UnsupportedOperationException("withExecutor");
-    }
+    EtcdClient withExecutor(Executor executor);
 
     /**
      * Closes this client of a remote cluster, and those that were derived from it by {@link #as} and the {@code with}

@@ -25,9 +25,7 @@ public interface KeptKey extends AutoCloseable {
      * @throws EtcdException after {@code TOO_LARGE}, {@code CLOSED} and {@code UNAVAILABLE}, the value is dropped.
      *     After any other reason, such as {@code OUTCOME_UNKNOWN} for a timeout, the client keeps trying to write it
      */
-    default void update(byte[] value) {
-        throw new UnsupportedOperationException("update");
-    }
+    void update(byte[] value);
 
     /**
      * Deletes the key, and waits for the deletion within the timeout. After that, the deletion goes on in the

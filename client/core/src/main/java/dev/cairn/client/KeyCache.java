@@ -50,9 +50,7 @@ public interface KeyCache extends AutoCloseable {
      * Changes in quick succession are merged, so a key that comes and goes may never show. The watch sends no request,
      * and ends with the cache. Does not block.
      */
-    default Watch<Update> updates() {
-        throw new UnsupportedOperationException("updates");
-    }
+    Watch<Update> updates();
 
     /**
      * Returns a future that completes when the cache is closed. It fails if the keys have grown too large, or a member

@@ -8,7 +8,6 @@ import dev.cairn.client.Event;
 import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.KeyValue;
-import dev.cairn.client.Leadership;
 import dev.cairn.client.Lease;
 import dev.cairn.client.Lock;
 import dev.cairn.client.NestedTxn;
@@ -111,27 +110,9 @@ record AsyncClient(Caller caller) implements AsyncEtcdClient {
     }
 
     @Override
-    @Deprecated
-    public CompletableFuture<Lock> lock(String name) {
-        return Handover.start(() -> caller.acquire(name, "", Lock.class));
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<Optional<Lock>> tryLock(String name, Duration wait) {
-        return Handover.start(() -> caller.tryLock(name, wait));
-    }
-
-    @Override
     public <T> CompletableFuture<T> withLock(
             String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) {
         return LockScope.start(caller, name, wait, work);
-    }
-
-    @Override
-    @Deprecated
-    public CompletableFuture<Leadership> campaign(String election, String value) {
-        return Handover.start(() -> caller.acquire(election, value, Leadership.class));
     }
 
     @Override

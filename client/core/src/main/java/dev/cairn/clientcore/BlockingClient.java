@@ -55,9 +55,6 @@ public final class BlockingClient implements EtcdClient {
     /** The default TTL of a session is the same as in {@code etcdctl lock}. */
     private static final long SESSION_TTL_SECONDS_DEFAULT = 10;
 
-    /** {@link #observe} treats this limit as no limit, because programs of earlier builds rely on that. */
-    private static final int OBSERVE_ALL = 1000;
-
     final Caller caller;
 
     /** Creates a client without a login. */
@@ -192,8 +189,7 @@ public final class BlockingClient implements EtcdClient {
         if (query.revision() != 0) {
             throw new IllegalArgumentException("the result at revision " + query.revision() + " never changes");
         }
-        boolean all = (Messages.hasDefaultLimit(query) || query.limit() == OBSERVE_ALL)
-                && !query.options().contains(Query.Option.OLDEST);
+        boolean all = Messages.hasDefaultLimit(query) && !query.options().contains(Query.Option.OLDEST);
         return SourceWatch.open(
                 caller,
                 all

@@ -8,12 +8,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a lock, a lease or a watch to its future, and notices a caller who leaves without cancelling that future: a
- * {@code get} ends early, or a stage is completed from outside. The request is then given up at once, so that nobody
- * queues behind a caller who has gone. If the caller returns to the future, the request is made again. Such a caller
- * polls, and keeps its place between two polls from then on.
+ * Gives a lease, a watch or a cache to its future, and notices a caller who leaves without cancelling that future: a
+ * {@code get} ends early, or a stage is completed from outside. The request is then given up at once, so that nothing
+ * stays open for a caller who has gone. If the caller returns to the future, the request is made again. Such a caller
+ * polls, and its request goes on between two polls from then on.
  *
- * <p>A result that finds nobody waiting is disposed of before any stage runs, because a lock must never be taken from
+ * <p>A result that finds nobody waiting is disposed of before any stage runs, because a lease must never be taken from
  * code that has seen it. Thread-safe; no stage runs under the lock.
  */
 final class Handover<T> {

@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Arguments: a directory, the seed, the number of nodes, the number of rounds.
  */
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 final class BadApplication {
     private static final Duration TTL = Duration.ofSeconds(4);
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -133,8 +132,10 @@ final class BadApplication {
             case INTERRUPT -> repeat(victim.worker::interrupt);
             case CANCEL ->
                 repeat(() -> {
-                    CompletableFuture<Lock> lock = victim.client.async().lock("/job");
-                    lock.thenAccept(this::use);
+                    CompletableFuture<?> lock = victim.client.async().withLock("/job", PATIENCE, held -> {
+                        use(held);
+                        return CompletableFuture.completedFuture(held);
+                    });
                     dawdle();
                     lock.cancel(true);
                 });

@@ -1,6 +1,7 @@
 package dev.cairn.embedded;
 
 import static dev.cairn.embedded.ClientAssertions.assertFails;
+import static dev.cairn.embedded.ClientAssertions.passThrough;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,7 +29,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** Faults of single calls and of connections, as a client of the network sees them, and what a reset leaves. */
 @Timeout(60)
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class CallFaultsTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
     private final TestClient client = new TestClient(etcd.member(0));
@@ -126,7 +126,7 @@ class CallFaultsTest {
     void shouldLeaveNothingOfATestToTheNextOne() throws Exception {
         EtcdClient local = etcd.client();
         Lock held = local.lock("/test/lock");
-        CompletableFuture<Lock> waiting = local.async().lock("/test/lock");
+        CompletableFuture<Long> waiting = passThrough(local, "/test/lock");
         local.put("/test/key", "old");
         etcd.reset();
         held.lost().get();

@@ -2,6 +2,7 @@ package dev.cairn.embedded;
 
 import static dev.cairn.embedded.ClientAssertions.assertFails;
 import static dev.cairn.embedded.ClientAssertions.awaitCount;
+import static dev.cairn.embedded.ClientAssertions.passThrough;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -34,7 +35,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** What one part of an application does with its threads and futures does not reach the others. */
 @Timeout(60)
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class CallbacksTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
     private final EtcdClient client = etcd.client().withTimeout(Duration.ofSeconds(50));
@@ -73,7 +73,7 @@ class CallbacksTest {
 
         Duration limit = Duration.ofMillis(50);
         assertThatThrownBy(client.withTimeout(limit).async().get("k")::get).hasMessageContaining("timed out");
-        assertThatThrownBy(client.async().tryLock("/lock", limit)::get).hasMessageContaining("timed out");
+        assertThatThrownBy(passThrough(client, "/lock", limit)::get).hasMessageContaining("timed out");
         assertThat(blocked.getQueueLength()).isLessThan(stages / 2);
     }
 
@@ -148,7 +148,7 @@ class CallbacksTest {
         try {
             EtcdClient failing = new BlockingClient(connection).withSessionTtl(Duration.ofHours(1));
             CompletableFuture<Void> lost = failing.lock("/lock").lost();
-            CompletableFuture<Lock> waiting = failing.async().lock("/lock");
+            CompletableFuture<Long> waiting = passThrough(failing, "/lock");
             awaitCount(client, "/lock/", 2);
             Watch<Page> watch = failing.observe(Query.key("k"));
             watch.take();

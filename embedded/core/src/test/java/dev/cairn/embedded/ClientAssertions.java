@@ -8,6 +8,8 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.Page;
 import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
 /** Assertions about the client in the process. */
 final class ClientAssertions {
@@ -18,6 +20,15 @@ final class ClientAssertions {
                 .isInstanceOfSatisfying(
                         EtcdException.class,
                         e -> assertThat(e.reason()).as(e.getMessage()).isEqualTo(reason));
+    }
+
+    /** Waits for the lock without a thread, and releases it at once. The result is its fencing token. */
+    static CompletableFuture<Long> passThrough(EtcdClient client, String name, Duration wait) {
+        return client.async().withLock(name, wait, lock -> CompletableFuture.completedFuture(lock.fencingToken()));
+    }
+
+    static CompletableFuture<Long> passThrough(EtcdClient client, String name) {
+        return passThrough(client, name, Duration.ofDays(1));
     }
 
     static void awaitCount(EtcdClient client, String prefix, long count) throws InterruptedException {

@@ -1,6 +1,7 @@
 package dev.cairn.embedded;
 
 import static dev.cairn.embedded.ClientAssertions.assertFails;
+import static dev.cairn.embedded.ClientAssertions.passThrough;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -31,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -39,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Keys, transactions, watches and logins of the client in the process. */
 @Timeout(60)
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class ClientTest {
     private static final Duration MOMENT = Duration.ofMillis(100);
 
@@ -285,8 +286,9 @@ class ClientTest {
         assertThat(async.scan(Query.prefix("/k/").limit(1)).get()).hasSize(2).allMatch(key -> key.lease() != 0);
         async.compact(revision).get();
         assertFails(Reason.COMPACTED, () -> client.get(Query.key("/k/a").atRevision(revision - 1)));
-        async.campaign("/election", "a").get();
+        client.campaign("/election", "a");
         assertThat(async.leader("/election").get()).contains("a");
-        assertThat(async.tryLock("/election", Duration.ZERO).get()).isEmpty();
+        assertThatThrownBy(passThrough(client, "/election", Duration.ZERO)::get)
+                .hasCauseInstanceOf(TimeoutException.class);
     }
 }

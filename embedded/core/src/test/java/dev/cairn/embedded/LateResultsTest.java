@@ -1,16 +1,13 @@
 package dev.cairn.embedded;
 
-import static dev.cairn.embedded.ClientAssertions.awaitCount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException.Reason;
-import dev.cairn.client.Lock;
-import dev.cairn.client.Query;
+import dev.cairn.client.Lease;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -22,25 +19,21 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Futures that carry a lock, and callers who give them up by a time limit of their own. */
+/** Futures that carry a lease, and callers who give them up by a time limit of their own. */
 @Tag("slow")
 @Timeout(60)
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class LateResultsTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
-    private final EtcdClient client = etcd.client();
-    private final List<Lock> holders = new ArrayList<>();
+    private final EtcdClient client =
+            etcd.client().withTimeout(Duration.ofSeconds(50)).withSessionTtl(Duration.ofHours(1));
 
     @AfterEach
     void close() {
         etcd.close();
     }
 
-    private CompletableFuture<Lock> queue(String name) throws InterruptedException {
-        holders.add(client.lock(name));
-        CompletableFuture<Lock> future = client.async().lock(name);
-        awaitCount(client, name + "/", 2);
-        return future;
+    private CompletableFuture<Lease> request() {
+        return client.async().lease();
     }
 
     private static <T> CompletableFuture<T> timeOut(CompletableFuture<T> future) {
@@ -48,87 +41,85 @@ class LateResultsTest {
         return future;
     }
 
-    private void awaitEmpty(String prefix) {
+    /** A lease that nobody has closed would be renewed for ever. */
+    private void awaitLeases(int count) {
+        client.put("after the grants", "");
         await().atMost(Duration.ofSeconds(30))
-                .untilAsserted(() ->
-                        assertThat(client.get(Query.prefix(prefix)).toMap()).isEmpty());
+                .untilAsserted(() -> assertThat(client.leases().list()).hasSize(count));
     }
 
     @Test
-    void shouldKeepTheLocksThatSomebodyWaitsFor() throws Exception {
-        Queue<Lock> seen = new ConcurrentLinkedQueue<>();
-        queue("/kept/ignored");
-        CompletableFuture<Lock> fetched = timeOut(queue("/kept/fetched"));
-        CompletableFuture<?> polledStage = timeOut(queue("/kept/stage").thenApply(List::of));
-        timeOut(queue("/kept/accepted").copy().thenAccept(seen::add));
-        timeOut(queue("/kept/resumed")).thenApply(seen::add);
-        CompletableFuture.completedFuture("")
-                .thenAcceptBoth(timeOut(queue("/kept/wrapped")), (text, lock) -> seen.add(lock));
-        holders.forEach(Lock::close);
+    void shouldKeepTheLeasesThatSomebodyWaitsFor() throws Exception {
+        Queue<Lease> seen = new ConcurrentLinkedQueue<>();
+        etcd.member(0).pause();
+        CompletableFuture<Lease> ignored = request();
+        CompletableFuture<Lease> fetched = timeOut(request());
+        CompletableFuture<?> polledStage = timeOut(request().thenApply(List::of));
+        timeOut(request().copy().thenAccept(seen::add));
+        timeOut(request()).thenApply(seen::add);
+        CompletableFuture.completedFuture("").thenAcceptBoth(timeOut(request()), (text, lease) -> seen.add(lease));
+        etcd.member(0).resume();
 
         seen.add(fetched.get());
+        seen.add(ignored.get());
         await().until(polledStage::isDone);
-        await().until(() -> seen.size() == 4);
-        assertThat(seen).allMatch(Lock::isHeld);
-        awaitCount(client, "/kept/", holders.size());
+        await().until(() -> seen.size() == 5);
+        assertThat(seen).allMatch(Lease::isAlive);
+        awaitLeases(6);
     }
 
-    /** The holders never release their locks here, so no waiter can leave by getting one. */
     @Test
-    void shouldLeaveTheQueueWhenItsCallerGivesUp() throws Exception {
-        timeOut(queue("/left/get"));
-        CompletableFuture<Lock> observed = queue("/left/observed");
+    void shouldKeepNoLeaseWhenItsCallerGivesUp() {
+        etcd.member(0).pause();
+        timeOut(request());
+        CompletableFuture<Lease> observed = request();
         observed.thenApply(List::of);
         timeOut(observed);
-        timeOut(queue("/left/mapped").thenApply(List::of));
-        queue("/left/limited").thenApply(List::of).orTimeout(1, TimeUnit.MILLISECONDS);
-        queue("/left/stage").thenAccept(Lock::close).cancel(false);
-        queue("/left/guarded")
-                .whenComplete((lock, failure) -> lock.held())
-                .thenAccept(Lock::close)
+        timeOut(request().thenApply(List::of));
+        CompletableFuture<?> limited = request().thenApply(List::of).orTimeout(1, TimeUnit.MILLISECONDS);
+        assertThatThrownBy(limited::join).hasCauseInstanceOf(TimeoutException.class);
+        request().thenAccept(Lease::id).cancel(false);
+        request()
+                .whenComplete((lease, failure) -> lease.id())
+                .thenAccept(Lease::id)
                 .cancel(false);
-        CompletableFuture<Lock> distant = queue("/left/distant").copy().copy();
-        distant.exceptionallyCompose(timeout -> new CompletableFuture<>()).thenAccept(Lock::close);
+        CompletableFuture<Lease> distant = request().copy().copy();
+        distant.exceptionallyCompose(timeout -> new CompletableFuture<>()).thenAccept(Lease::id);
         distant.completeExceptionally(new TimeoutException());
+        etcd.member(0).resume();
 
-        awaitCount(client, "/left/", holders.size());
+        awaitLeases(0);
     }
 
     @Test
-    void shouldKeepThePlaceOfACallerWhoPolls() throws Exception {
-        CompletableFuture<Lock> polled = timeOut(queue("/polled"));
-        awaitCount(client, "/polled/", 1);
-        timeOut(polled);
-        awaitCount(client, "/polled/", 2);
-        long place = client.get(Query.prefix("/polled/")).revision();
-        timeOut(polled);
-        CompletableFuture<Long> token = polled.thenApply(Lock::fencingToken);
-        holders.forEach(Lock::close);
+    void shouldGiveOneLeaseToACallerWhoPolls() throws Exception {
+        etcd.member(0).pause();
+        CompletableFuture<Lease> polled = timeOut(timeOut(timeOut(request())));
+        etcd.member(0).resume();
 
-        assertThat(token.get()).isEqualTo(place);
+        assertThat(polled.get().isAlive()).isTrue();
+        awaitLeases(1);
     }
 
     @Test
-    void shouldTellACallerWhoReturnsAfterTheClose() throws Exception {
-        CompletableFuture<Lock> closed = timeOut(queue("/closed"));
+    void shouldTellACallerWhoReturnsAfterTheClose() {
+        etcd.member(0).pause();
+        CompletableFuture<Lease> closed = timeOut(request());
         etcd.close();
         assertThatThrownBy(closed::get).cause().hasFieldOrPropertyWithValue("reason", Reason.CLOSED);
     }
 
     @Test
-    void shouldLeaveNoLockWhenTimeoutsRaceWithTheirResults() throws Exception {
+    void shouldLeaveNoLeaseWhenTimeoutsRaceWithTheirResults() throws Exception {
         long nanos = 1_000_000;
         for (int i = 0; i < 200; i++) {
             try {
-                client.async()
-                        .lock("/race/" + i)
-                        .get(nanos, TimeUnit.NANOSECONDS)
-                        .close();
+                request().get(nanos, TimeUnit.NANOSECONDS).close();
                 nanos -= nanos / 8;
             } catch (TimeoutException e) {
                 nanos += nanos / 8;
             }
         }
-        awaitEmpty("/race/");
+        awaitLeases(0);
     }
 }

@@ -2,6 +2,7 @@ package dev.cairn.embedded;
 
 import static dev.cairn.embedded.ClientAssertions.assertFails;
 import static dev.cairn.embedded.ClientAssertions.awaitCount;
+import static dev.cairn.embedded.ClientAssertions.passThrough;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +17,7 @@ import dev.cairn.client.Lock;
 import dev.cairn.client.Op;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
+import dev.cairn.client.TxnResult;
 import dev.cairn.client.Watch;
 import dev.cairn.clientcore.BlockingClient;
 import dev.cairn.clientcore.Connection;
@@ -41,7 +43,6 @@ import org.junit.jupiter.api.Timeout;
 /** Leases, locks and elections of the client in the process. */
 @Tag("slow")
 @Timeout(60)
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class LocksTest {
     private static final Duration SHORTEST_TTL = Duration.ofSeconds(2);
 
@@ -90,9 +91,9 @@ class LocksTest {
         Lock first = client.lock("/lock");
         assertThat(client.tryLock("/lock", Duration.ZERO)).isEmpty();
         awaitCount(client, "/lock/", 1);
-        List<CompletableFuture<Lock>> queue = new ArrayList<>();
+        List<CompletableFuture<Long>> queue = new ArrayList<>();
         for (int count = 2; count <= 4; count++) {
-            queue.add(client.async().lock("/lock"));
+            queue.add(passThrough(client, "/lock"));
             awaitCount(client, "/lock/", count);
         }
         queue.get(1).cancel(false);
@@ -104,13 +105,8 @@ class LocksTest {
         first.close();
         assertThat(first.isHeld()).isFalse();
         assertThatThrownBy(first.lost()::get).isInstanceOf(CancellationException.class);
-        Lock second = queue.get(0).get();
-        assertThat(queue.get(2)).isNotDone();
-        second.close();
         assertThat(List.of(
-                        first.fencingToken(),
-                        second.fencingToken(),
-                        queue.get(2).get().fencingToken()))
+                        first.fencingToken(), queue.get(0).get(), queue.get(2).get()))
                 .isSorted()
                 .doesNotHaveDuplicates();
     }
@@ -144,8 +140,9 @@ class LocksTest {
         assertThat(deleted.isHeld()).isFalse();
 
         Lock expired = client.lock("/lock");
-        CompletableFuture<Lock> waiting =
-                client.withSessionTtl(Duration.ofHours(1)).async().lock("/lock");
+        CompletableFuture<TxnResult> waiting = client.withSessionTtl(Duration.ofHours(1))
+                .async()
+                .withLock("/lock", Duration.ofDays(1), lock -> client.async().commit(Txn.when(lock.held())));
         awaitCount(client, "/lock/", 2);
         client.scan(Query.prefix("/lock/"))
                 .map(KeyValue::key)
@@ -156,9 +153,7 @@ class LocksTest {
                         .succeeded())
                 .isFalse();
         expired.lost().get();
-        assertThat(client.commit(Txn.when(waiting.get().held())).succeeded())
-                .as("queued again")
-                .isTrue();
+        assertThat(waiting.get().succeeded()).as("queued again").isTrue();
     }
 
     @Test
@@ -187,7 +182,7 @@ class LocksTest {
         assertFails(
                 Reason.UNAVAILABLE,
                 () -> client.withTimeout(Duration.ofMillis(50)).tryLock("/lock", Duration.ZERO));
-        CompletableFuture<Lock> waiting = client.async().lock("/lock");
+        CompletableFuture<Long> waiting = passThrough(client, "/lock");
         etcd.close();
         assertThatThrownBy(waiting::get).hasMessageContaining("closed");
         held.lost().get();
@@ -199,7 +194,8 @@ class LocksTest {
             assertThat(leaders.take()).isEmpty();
             Leadership first = client.campaign("/election", "a");
             assertThat(leaders.take()).contains("a");
-            CompletableFuture<Leadership> second = client.async().campaign("/election", "b");
+            FutureTask<Leadership> second = new FutureTask<>(() -> client.campaign("/election", "b"));
+            new Thread(second).start();
             awaitCount(client, "/election/", 2);
             first.proclaim("a, ready");
             assertThat(leaders.take()).contains("a, ready");
@@ -230,7 +226,7 @@ class LocksTest {
         Connection connection = new Connection(Optional::empty, false, 1 << 20, nanos::get, failure -> {});
         try {
             Duration wait = Duration.ofMillis(100);
-            Future<?> trying = new BlockingClient(connection).async().tryLock("/lock", wait);
+            Future<?> trying = passThrough(new BlockingClient(connection), "/lock", wait);
             nanos.addAndGet(wait.toNanos());
             assertThatThrownBy(() -> trying.get(10, TimeUnit.SECONDS))
                     .cause()
@@ -243,25 +239,17 @@ class LocksTest {
     @Test
     void shouldKeepMostOfAThousandWaitersOutOfTheStore() throws Exception {
         Lock first = client.lock("/lock");
-        List<CompletableFuture<Lock>> waiters =
-                Stream.generate(() -> client.async().lock("/lock")).limit(1000).toList();
+        List<CompletableFuture<Long>> waiters =
+                Stream.generate(() -> passThrough(client, "/lock")).limit(1000).toList();
         assertThat(client.tryLock("/lock", Duration.ZERO)).isEmpty();
         client.lock("/other").close();
         await().untilAsserted(() ->
                 assertThat(client.get(Query.prefix("/lock/")).count()).isEqualTo(129));
 
         waiters.subList(100, 900).forEach(waiter -> waiter.cancel(false));
-        List<CompletableFuture<Void>> served = waiters.stream()
-                .filter(waiter -> !waiter.isCancelled())
-                .map(waiter -> waiter.thenAccept(Lock::close))
-                .toList();
         first.close();
-        for (CompletableFuture<Void> each : served) {
-            each.get();
-        }
-        assertThat(waiters.subList(900, 1000))
-                .map(waiter -> waiter.join().fencingToken())
-                .isSorted();
+        assertThat(waiters.subList(0, 100)).map(CompletableFuture::join).doesNotHaveDuplicates();
+        assertThat(waiters.subList(900, 1000)).map(CompletableFuture::join).isSorted();
         awaitCount(client, "/lock/", 0);
     }
 

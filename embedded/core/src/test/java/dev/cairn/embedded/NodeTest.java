@@ -1,6 +1,7 @@
 package dev.cairn.embedded;
 
 import static dev.cairn.embedded.ClientAssertions.assertFails;
+import static dev.cairn.embedded.ClientAssertions.passThrough;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -50,7 +51,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Members of applications, on disk and on loopback ports. */
 @Tag("slow")
 @Timeout(120)
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class NodeTest {
     private static final String MARKED = "a value that is easy to find";
 
@@ -112,10 +112,10 @@ class NodeTest {
         assertFails(
                 EtcdException.Reason.UNAVAILABLE,
                 () -> first.client().withTimeout(Duration.ofMillis(50)).put("k", "v"));
-        CompletableFuture<Lock> early = first.client().async().lock("/lock");
+        CompletableFuture<Long> early = passThrough(first.client(), "/lock");
 
         EtcdNode second = start(node("b").cluster(peers));
-        assertThat(early.get().isHeld()).isTrue();
+        assertThat(early.get()).isPositive();
         assertThat(watch.get().ended()).isNotDone();
         first.ready().get();
         second.ready().get();
@@ -131,7 +131,7 @@ class NodeTest {
         Set<Thread> before = Set.copyOf(Thread.getAllStackTraces().keySet());
         Stream.of("a", "b").forEach(this::peer);
         EtcdNode alone = start(node("a").cluster(peers));
-        CompletableFuture<Lock> waiting = alone.client().async().lock("/lock");
+        CompletableFuture<Long> waiting = passThrough(alone.client(), "/lock");
         alone.close();
         assertThatThrownBy(alone.ready()::get).hasMessageContaining("closed");
         assertThatThrownBy(waiting::get).hasMessageContaining("closed");

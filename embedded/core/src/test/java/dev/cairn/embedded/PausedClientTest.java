@@ -1,5 +1,6 @@
 package dev.cairn.embedded;
 
+import static dev.cairn.embedded.ClientAssertions.passThrough;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.client.EtcdClient;
@@ -18,7 +19,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** A deadline that passes during a pause is due at once, wherever the pause meets the client. No member responds. */
 @Timeout(60)
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 class PausedClientTest {
     private static final Duration PAUSE = Duration.ofHours(1);
 
@@ -32,7 +32,7 @@ class PausedClientTest {
 
     @Test
     void shouldKeepTheDeadlineOfATry() {
-        assertEndsAfterAnyPause(client -> client.async().tryLock("/lock", Duration.ofMillis(100)));
+        assertEndsAfterAnyPause(client -> passThrough(client, "/lock", Duration.ofMillis(100)));
     }
 
     private static void assertEndsAfterAnyPause(Function<EtcdClient, Future<?>> call) {

@@ -30,7 +30,6 @@ import java.util.stream.LongStream;
  * Callers lock, cancel, release, watch and campaign, while leases are renewed or lost and the client is closed. Locks
  * never overlap, a watch skips nothing, everybody hears of the end, and no key is left.
  */
-@SuppressWarnings("deprecation") // Futures that carry a lock have to keep working.
 final class ClientScenario {
     private static final Duration TTL = Duration.ofSeconds(1);
 
@@ -129,12 +128,11 @@ final class ClientScenario {
     }
 
     private void lockLater(EtcdClient client, boolean cancels) {
-        CompletableFuture<Lock> future = client.async().lock("/lock");
-        futures.add(future.thenAccept(lock -> {
-                    enter(lock);
-                    lock.close();
-                })
-                .whenComplete((done, failure) -> progress.release()));
+        CompletableFuture<Lock> future = client.async().withLock("/lock", Duration.ofDays(1), lock -> {
+            enter(lock);
+            return CompletableFuture.completedFuture(lock);
+        });
+        futures.add(future.whenComplete((done, failure) -> progress.release()));
         if (cancels) {
             future.cancel(false);
         }
