@@ -1,8 +1,6 @@
 package dev.cairn.peers;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.peers.RaftHost.QuotaSupport;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaderNames;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
 import java.util.Base64;
 import java.util.List;
@@ -17,8 +15,10 @@ final class PeerHeaders {
     static final String CLUSTER_ID = "X-Etcd-Cluster-ID";
     static final String PEER_URLS = "X-PeerURLs";
 
-    /** The sender's {@link QuotaSupport}. etcd ignores it. */
+    /** Names the rules by which the sender enforces quotas. A sender that names other rules, or none, is taken for etcd. */
     static final String QUOTAS = "X-Cairn-Quotas";
+
+    private static final String QUOTA_RULES = "4";
 
     /**
      * The sender's {@link RaftHost#directoryIds}, in requests and in responses to those for streams. etcd ignores it.
@@ -48,7 +48,7 @@ final class PeerHeaders {
         presentDirectories(headers, host);
         headers.set(FROM, Long.toHexString(config.localId()));
         headers.set(VERSION, PeerConfig.VERSION);
-        headers.set(QUOTAS, "4");
+        headers.set(QUOTAS, QUOTA_RULES);
         headers.set(MIN_CLUSTER_VERSION, PeerConfig.MIN_CLUSTER_VERSION);
         headers.set(CLUSTER_ID, Long.toHexString(config.clusterId()));
         if (!config.localUrls().isEmpty()) {
@@ -128,28 +128,13 @@ final class PeerHeaders {
         return Long.toHexString(config.clusterId()).equals(headers.get(CLUSTER_ID)) ? null : CLUSTER_ID_MISMATCH;
     }
 
-    /**
-     * Tells the host what a request shows of its sender. The first builds of Cairn send no header of their own, but
-     * Go's HTTP client always names a user agent, and no build of Cairn does.
-     */
+    /** Tells the host what a request shows of its sender. */
     static void reportSender(long from, HttpHeaders headers, RaftHost host) {
-        QuotaSupport quotas = quotaSupport(headers);
-        host.reportQuotaSupport(from, quotas);
-        host.reportServer(from, quotas == QuotaSupport.NONE && headers.contains(HttpHeaderNames.USER_AGENT));
+        host.reportServer(from, !QUOTA_RULES.equals(headers.get(QUOTAS)));
     }
 
     static void reportRelease(long from, HttpHeaders headers, RaftHost host) {
         host.reportRelease(from, headers.get(VERSION, ABSENT_VERSION));
-    }
-
-    private static QuotaSupport quotaSupport(HttpHeaders headers) {
-        return switch (headers.get(QUOTAS, "")) {
-            case "" -> QuotaSupport.NONE;
-            case "1" -> QuotaSupport.ENFORCES;
-            case "2" -> QuotaSupport.RESUMES;
-            case "3" -> QuotaSupport.EXTENDED;
-            default -> QuotaSupport.EXEMPTING;
-        };
     }
 
     /** Parses a member id; returns zero, which is no member's id, if the text is invalid. */

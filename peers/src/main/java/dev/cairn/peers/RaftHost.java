@@ -20,23 +20,6 @@ public interface RaftHost {
      */
     boolean process(Message message);
 
-    /** What a member does with the quotas of prefixes, from the least to the most. */
-    enum QuotaSupport {
-        /** Ignores them, and stops at an entry that changes one: etcd, or a release of Cairn without quotas. */
-        NONE,
-        /** Enforces them, but does not know suspended ones. */
-        ENFORCES,
-        /** Also drops a suspended quota when an entry sets it. */
-        RESUMES,
-        /** Also enforces margins and limits on history. */
-        EXTENDED,
-        /** Also exempts Kubernetes' compaction key from limits on history, once an entry says so. */
-        EXEMPTING
-    }
-
-    /** A member of this cluster has begun a request, and has said whether it enforces the quotas of prefixes. */
-    default void reportQuotaSupport(long id, QuotaSupport support) {}
-
     /** A member of this cluster has begun a request, which shows whether it runs etcd or Cairn. */
     default void reportServer(long id, boolean isEtcd) {}
 

@@ -117,14 +117,13 @@ class RaftHttpHandlerTest {
     }
 
     @Test
-    void shouldTellEtcdFromBuildsOfCairnWithoutQuotas() throws Exception {
+    void shouldTellEtcdFromCairn() throws Exception {
         post("/raft", encode(heartbeat(LOCAL)), introduced());
         assertThat(member.runsEtcd).containsEntry(KNOWN, true);
 
-        // The JDK's client always names a user agent, as Go's does.
-        DefaultHttpHeaders ofEarlyCairn = new DefaultHttpHeaders();
-        introduced().forEach(ofEarlyCairn::set);
-        PeerHeaders.reportSender(KNOWN, ofEarlyCairn, member);
+        DefaultHttpHeaders ofCairn = new DefaultHttpHeaders();
+        ofCairn.set(PeerHeaders.QUOTAS, "4");
+        PeerHeaders.reportSender(KNOWN, ofCairn, member);
         assertThat(member.runsEtcd).containsEntry(KNOWN, false);
     }
 

@@ -26,7 +26,6 @@ import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: clients that give up and retry during an outage do not fill the heap with their requests. Method: a member adds
  * a voter that never starts. Its long election timeout keeps it the leader, and lets no request time out.
  */
-@Tag("cluster")
 @Timeout(120)
 @EnabledOnOs(OS.LINUX)
 class CancelledCallsTest {
@@ -99,7 +97,10 @@ class CancelledCallsTest {
                 .setKey(ByteString.copyFrom(new byte[LONG_BYTES]))
                 .build();
         KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(channel);
-        RangeRequest get = RangeRequest.newBuilder().setKey(bytes("k")).setSerializable(true).build();
+        RangeRequest get = RangeRequest.newBuilder()
+                .setKey(bytes("k"))
+                .setSerializable(true)
+                .build();
         kv.range(get).get();
         long idle = liveRanges();
         List<Future<?>> calls = List.of(kv.range(large), kv.range(large), kv.range(large));

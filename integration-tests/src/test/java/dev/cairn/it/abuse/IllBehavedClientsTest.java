@@ -47,7 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
  * random details, at a member with a heap of 128 MiB, while a polite client logs in, writes and reads. Its waits are
  * measured in the member's CPU time. {@code -Dcairn.abuse=A,B} selects kinds.
  */
-@Tag("cluster")
 @Timeout(1800)
 class IllBehavedClientsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.Timeout;
  * Goal: no option is accepted and then ignored without a warning. Method: in the bytecode, calls must lead from outside
  * the package of the options to each row of the table. Validation and the log line at the start do not count.
  */
-@Tag("arch")
 @Timeout(120)
 class OptionsAreReadTest {
     private static final String CONFIG = ServerConfig.class.getPackageName();

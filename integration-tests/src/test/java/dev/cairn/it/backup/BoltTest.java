@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: our database files and those of bbolt are interchangeable. Method: each implementation checks the files that
  * the other has written, and both compute the same digest.
  */
-@Tag("oracle")
 @Timeout(300)
 class BoltTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

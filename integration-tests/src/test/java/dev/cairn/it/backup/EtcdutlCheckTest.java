@@ -17,7 +17,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: {@code etcdutl check} finds no problems in the files of a server, however it was stopped, and reports the
  * location of damage. Method: data directories of both servers, intact and with single bytes changed.
  */
-@Tag("oracle")
 @Timeout(180)
 class EtcdutlCheckTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

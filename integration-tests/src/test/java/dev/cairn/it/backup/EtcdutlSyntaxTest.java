@@ -32,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
  * random position, in a random one of Cobra's forms. Both tools get the line, and their output and what they restored
  * are compared.
  */
-@Tag("oracle")
 @Timeout(1800)
 class EtcdutlSyntaxTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

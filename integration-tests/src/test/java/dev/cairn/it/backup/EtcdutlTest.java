@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: our {@code etcdutl} has the same output as the official one. Method: the same files, created by either server,
  * are passed to both tools.
  */
-@Tag("oracle")
 @Timeout(120)
 class EtcdutlTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a restore that is killed leaves nothing that could be mistaken for a member, and does not affect the next
  * restore. Method: restores a large database and kills the process after different amounts of it have been written.
  */
-@Tag("oracle")
 @Timeout(300)
 class RestoreCrashTest {
     private static final Duration LIMIT = Duration.ofSeconds(120);

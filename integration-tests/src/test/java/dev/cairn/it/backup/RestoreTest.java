@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * server. Method: both tools restore the same snapshot with the same flags, both servers are started on both results,
  * with the same ports, and all responses are compared.
  */
-@Tag("oracle")
 @Timeout(300)
 class RestoreTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: the official tools accept the server's scheduled backups, and a point in time is restored exactly as clients
  * saw it then. Method: uses the official tools and a real etcd.
  */
-@Tag("oracle")
 @Timeout(240)
 class ScheduledBackupTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -245,7 +243,6 @@ class ScheduledBackupTest {
     }
 
     @Test
-    @Tag("cluster")
     void shouldTakeBackupsWhileEtcdLeads() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         try (Group group = Group.found(directory, List.of(), Group.real(), Group.real(), Group.real())) {

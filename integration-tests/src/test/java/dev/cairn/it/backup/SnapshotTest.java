@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  * puts, deletions, leases and a compaction; then {@code etcdctl snapshot save}, {@code etcdutl snapshot status} and
  * {@code restore}.
  */
-@Tag("oracle")
 @Timeout(300)
 class SnapshotTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

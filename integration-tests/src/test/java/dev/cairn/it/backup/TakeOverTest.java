@@ -25,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Method: the directory is copied; etcd continues on the original and our server on the copy, and all responses are
  * compared.
  */
-@Tag("oracle")
 @Timeout(300)
 class TakeOverTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

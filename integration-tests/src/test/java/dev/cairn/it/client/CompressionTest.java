@@ -14,13 +14,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Both servers answer as the client compresses: compressed requests get compressed responses, others do not. */
-@Tag("client")
 @Timeout(120)
 class CompressionTest {
     private static final int VALUE_BYTES = 100_000;

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
  * commands against our server and a real etcd. Exit codes and output must be equal after IDs, addresses, sizes and
  * times have been replaced by placeholders.
  */
-@Tag("client")
 @Timeout(300)
 class EtcdctlTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -8,13 +8,11 @@ import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs etcd's own Go client against our server; the checks are in {@code oracle/clientcheck}. */
-@Tag("client")
 @Timeout(120)
 class GoClientTest {
     @TempDir

@@ -16,13 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs jetcd, the Java client, against our server: users, roles and permissions. */
-@Tag("client")
 @Timeout(120)
 @SuppressWarnings("NullAway.Init") // The fields are set before each test.
 class JetcdAuthTest {

@@ -35,7 +35,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,7 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
  * texts of errors, as far as this can be tested with one member. Method: the same calls to our server and a real etcd;
  * all results must be equal, except for IDs.
  */
-@Tag("client")
 @Timeout(240)
 class MembershipTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -18,13 +18,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: generic gRPC tools find every service and its description. Method: gRPC's own reflection client. */
-@Tag("client")
 @Timeout(60)
 class ReflectionTest {
     private static final long WAIT_SECONDS = 20;

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Goal: with {@code --auto-join} one command line founds, joins and restarts, and never makes a second cluster. Method:
  * real processes. The simulation has the races.
  */
-@Tag("cluster")
 @Timeout(400)
 class AutoJoinTest {
     private static final String FLAG = "--auto-join";

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of three members of ours, as clients see it while members crash and restart. */
-@Tag("cluster")
 @Timeout(300)
 class ClusterTest {
     @TempDir

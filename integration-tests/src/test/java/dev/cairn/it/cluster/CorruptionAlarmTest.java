@@ -8,7 +8,6 @@ import dev.cairn.it.process.Programs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * etcd is changed in such a way that the file remains valid. Our own store would detect such a change when it reads the
  * record.
  */
-@Tag("cluster")
 @Timeout(180)
 class CorruptionAlarmTest {
     private static final int DAMAGED = 2;

@@ -51,7 +51,6 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Members that wait for a processor are a true finding, and so are their slow requests. So that no finding has to be
  * ignored, the members have priority over other tests. That needs root; without it, leave the machine idle.
  */
-@Tag("cluster")
 @Timeout(300)
 class DiagnosisTest {
     private static final Duration NAMED_WITHIN = Duration.ofSeconds(10);

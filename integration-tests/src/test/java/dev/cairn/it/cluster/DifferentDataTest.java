@@ -13,13 +13,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: members that hold different data never serve side by side, and sound ones find no difference beside etcd. */
-@Tag("cluster")
 @Timeout(300)
 class DifferentDataTest {
     @TempDir

@@ -8,7 +8,6 @@ import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.testing.Ports;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: members with different settings store the same. Method: each member proposes the entries that a setting
  * concerns, and then the hashes of their whole stores are compared.
  */
-@Tag("cluster")
 @Timeout(300)
 class DifferentSettingsTest {
     @TempDir

@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Members of ours and of etcd find each other with a discovery token, whichever implementation runs the discovery
  * service.
  */
-@Tag("cluster")
 @Timeout(600)
 class DiscoveryTest {
     private static final String REGISTRY = "/_etcd/registry/";

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: {@code etcdutl doctor} names operators' mistakes after which all members run, and invents none. */
-@Tag("cluster")
 @Timeout(300)
 class DoctorIncidentsTest {
     @TempDir

@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * {@code docs/operate/migration.md} says. Method: one cluster goes the whole way. While it is mixed, each side falls
  * behind a leader of the other.
  */
-@Tag("cluster")
 @Timeout(600)
 class EarlierReleaseTest {
     /** More entries than the log keeps: our server removes entries from memory in units of thousands. */

@@ -26,13 +26,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: a member that runs out of descriptors, disk, heap or room in its log's pipe goes on serving. */
-@Tag("cluster")
 @Timeout(300)
 class ExhaustionTest {
     @TempDir

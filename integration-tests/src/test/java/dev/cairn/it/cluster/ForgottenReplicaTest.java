@@ -10,13 +10,11 @@ import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: a replica that is forgotten while its voters go back to a backup neither harms them nor serves on. */
-@Tag("cluster")
 @Timeout(300)
 class ForgottenReplicaTest {
     @TempDir

@@ -22,7 +22,6 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a member lives, and grants locks, when several kinds of load are near their limits at once. Method: long keys
  * fill the accounts of leases, users, watchers and responses with few calls.
  */
-@Tag("cluster")
 @Timeout(300)
 class FullAccountsTest {
     private static final String LONG = "-".repeat(30_000);

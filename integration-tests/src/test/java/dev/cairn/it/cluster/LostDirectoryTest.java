@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a member whose data directory is new or restored takes no part in its former cluster, and every other way to
  * treat a directory goes on working. Method: real processes, whose directories are moved, emptied and restored.
  */
-@Tag("cluster")
 @Timeout(300)
 class LostDirectoryTest {
     private static final Pattern FOUNDING = Pattern.compile(",0=(\\w+)");

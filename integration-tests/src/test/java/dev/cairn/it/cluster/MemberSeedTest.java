@@ -27,13 +27,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: {@code etcdutl member seed} restores a backup if all members are empty, and at no other time. */
-@Tag("cluster")
 @Timeout(600)
 class MemberSeedTest {
     @TempDir

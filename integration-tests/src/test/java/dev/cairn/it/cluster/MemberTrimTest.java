@@ -23,7 +23,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: {@code etcdutl member trim} shrinks a cluster without losing its quorum or a write, refuses a wrong list, and
  * does not fail if there is nothing to remove. Some members are etcd's, which start faster.
  */
-@Tag("cluster")
 @Timeout(600)
 class MemberTrimTest {
     @TempDir

@@ -9,7 +9,6 @@ import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: the log has etcd's exact sentences about membership, for which Helm charts and operators wait. Method: etcd and
  * Cairn go through the same changes and refusals, and must log the same sentences.
  */
-@Tag("oracle")
 @Timeout(240)
 class MembershipLinesTest {
     private static final String REMOVED = "the member has been permanently removed from the cluster";

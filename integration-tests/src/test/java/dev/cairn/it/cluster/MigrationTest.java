@@ -20,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
  * endpoints, and their complete history is checked: calls fail only with temporary errors, no write is lost, and no
  * event is missing, duplicated or out of order.
  */
-@Tag("cluster")
 @Timeout(600)
 class MigrationTest {
     /** The number of requests answered between two steps. */

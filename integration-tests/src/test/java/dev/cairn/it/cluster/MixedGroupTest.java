@@ -24,7 +24,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * combination, one cluster runs through all steps with each member as the leader in turn. The digests of all members
  * are compared after every step, and continuously by the members themselves.
  */
-@Tag("cluster")
 @Timeout(600)
 class MixedGroupTest {
     /** C is a Cairn member, G a real etcd, written in Go. */

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How members resolve names of hosts and services, compared with etcd, with a DNS server for this test. */
-@Tag("cluster")
 @Timeout(600)
 class NameResolutionTest {
     private static final Pattern ERROR =

@@ -23,13 +23,11 @@ import java.util.Map;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The peer port accepts the same certificates as etcd's: the same clients connect to both servers. */
-@Tag("cluster")
 @Timeout(600)
 class PeerCertificatesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -37,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
  * then only the new CA certificate. Afterwards only the new certificates are accepted for new connections, and
  * restarted members connect with them.
  */
-@Tag("cluster")
 @Tag("long")
 @Tag("faults")
 @Timeout(600)

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Quotas and accounting as an operator meets them: with etcdutl and etcdctl, in clusters of real processes. */
-@Tag("cluster")
 @Timeout(300)
 class PrefixQuotaTest {
     private static final String EXCEEDED =

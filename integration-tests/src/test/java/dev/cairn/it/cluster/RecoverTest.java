@@ -16,13 +16,11 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: {@code etcdutl recover} makes a new cluster with all that the newest surviving directory holds. */
-@Tag("cluster")
 @Timeout(600)
 class RecoverTest {
     private static final long BEGUN_REVISION = RevisionBump.ofDate(Instant.now());

@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: repairs survive crashes, each other, and unusual members. Method: real processes and their fail points. */
-@Tag("cluster")
 @Tag("long")
 @Tag("faults")
 @Timeout(600)

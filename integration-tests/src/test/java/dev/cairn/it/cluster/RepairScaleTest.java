@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * emptied while a client of each other member writes and reads without retries. Values are random, so that compression
  * does not help. {@code -Dcairn.repair.megabytes} sets another size.
  */
-@Tag("cluster")
 @Tag("long")
 @Tag("scale")
 @Timeout(1200)

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  * that would be wrong. Method: real processes, whose files the test damages. {@link RepairFaultsTest} has the slow
  * cases.
  */
-@Tag("cluster")
 @Timeout(300)
 class RepairTest {
     @TempDir

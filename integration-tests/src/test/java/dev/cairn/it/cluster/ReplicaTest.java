@@ -11,13 +11,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: a learner with {@code --replica} serves clients like a follower, says when it cannot, and harms no voter. */
-@Tag("cluster")
 @Timeout(600)
 class ReplicaTest {
     @TempDir

@@ -6,7 +6,6 @@ import dev.cairn.it.backup.Etcdutl;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,7 +13,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Goal: after a restore without further flags, no revision that a client has seen stands for other data. */
-@Tag("cluster")
 @Timeout(300)
 class RestoredRevisionTest {
     @TempDir

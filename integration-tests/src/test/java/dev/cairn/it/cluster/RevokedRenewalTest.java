@@ -12,7 +12,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: if a lease is revoked during a renewal, the renewal reports that it does not exist. Method: a fail point delays
  * the renewal.
  */
-@Tag("cluster")
 @Timeout(180)
 class RevokedRenewalTest {
     private static final String PLACE = "/beforeCheckpointInLeaseRenew";

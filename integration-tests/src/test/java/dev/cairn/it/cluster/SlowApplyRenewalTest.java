@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.it.process.FailPointControl;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a slow apply loop on the leader delays no renewal of a live lease, and a revoked lease is not renewed. Method:
  * a fail point delays a revocation on the leader, for less time than the watchdog allows.
  */
-@Tag("cluster")
 @Timeout(180)
 class SlowApplyRenewalTest {
     private static final long TTL = 600;

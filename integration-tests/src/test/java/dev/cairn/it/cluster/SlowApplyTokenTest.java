@@ -13,7 +13,6 @@ import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a member accepts a token whose login it has not applied yet. Method: a fail point delays the login on a
  * follower. The read is serializable, so only the token makes it wait.
  */
-@Tag("cluster")
 @Timeout(180)
 class SlowApplyTokenTest {
     @TempDir

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * thousands of writes are made while the member is away. Afterwards digests, leases and users are equal on all members,
  * and watchers have missed no event. {@link MixedGroupTest} covers members that were stopped.
  */
-@Tag("cluster")
 @Timeout(300)
 class SnapshotCatchUpTest {
     private static final List<String> FLAGS = List.of("--snapshot-count=300", "--snapshot-catchup-entries=50");

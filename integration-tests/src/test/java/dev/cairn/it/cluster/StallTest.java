@@ -34,13 +34,11 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: a member that is stuck says so, hands over, and can be stopped; a leader that is frozen costs no lease. */
-@Tag("cluster")
 @Timeout(300)
 class StallTest {
     private static final String FOREVER = "sleep(\"1h\")";

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: leases, probes and short reads do not wait behind long reads. Method: one connection queues many sorted lists
  * at the leader. The other work must be done while most of them are still waiting, however fast the machine is.
  */
-@Tag("cluster")
 @Timeout(300)
 class StarvationTest {
     private static final int KEYS = 50_000;

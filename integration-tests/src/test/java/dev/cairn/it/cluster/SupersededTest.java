@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: members that return after a recovery or a forced start stand down, and keep their data. A drill
  * does not stop the cluster whose data it has copied.
  */
-@Tag("cluster")
 @Timeout(600)
 class SupersededTest {
     private static final String STANDS_DOWN = "this member stands down";

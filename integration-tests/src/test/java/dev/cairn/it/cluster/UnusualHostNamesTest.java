@@ -17,7 +17,6 @@ import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyUsage;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +28,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * with names that have several addresses of which one is unreachable. Discovery and the proxy reach such names too.
  * Method: a network and a hosts file for this test alone, real clients, and one etcd member among ours.
  */
-@Tag("oracle")
 @Timeout(180)
 class UnusualHostNamesTest {
     private static final Duration LIMIT = Duration.ofSeconds(150);

@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * random values, followed by two words that are not flags, so that no server is ever started. A failure reports its
  * seed; {@code -Dcairn.seed=N} repeats it, {@code -Dcairn.fuzz.calls=N} sets the number of command lines.
  */
-@Tag("oracle")
 @Timeout(7200)
 class FlagsFuzzTest {
     private static final int CALLS = Integer.getInteger("cairn.fuzz.calls", 150);

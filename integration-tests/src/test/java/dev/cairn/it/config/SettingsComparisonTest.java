@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
  * at a time, as a flag, a variable or in a file. If it serves a put, a get and a watch, the values that it logs are
  * compared with those that Cairn reads. Cairn starts more slowly, so it must then serve with many of these at once.
  */
-@Tag("oracle")
 @Timeout(3600)
 class SettingsComparisonTest {
     private static final int SETTINGS_TOGETHER = 12;

@@ -21,7 +21,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +33,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * against both transports of our client port, with and without TLS. Every case that the client supports is run, or
  * skipped with a reason.
  */
-@Tag("client")
 @Timeout(60)
 class GrpcInteropTest {
     private static final Duration LIMIT = Duration.ofSeconds(50);

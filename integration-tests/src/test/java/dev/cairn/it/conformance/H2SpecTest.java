@@ -19,7 +19,6 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,7 +32,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>All runs are concurrent, since most of their time is spent waiting. Each case must pass or be listed in
  * {@link H2SpecExceptions}; a listed case that passes fails the test too.
  */
-@Tag("client")
 @Timeout(240)
 class H2SpecTest {
     private static final int CASES = 146;

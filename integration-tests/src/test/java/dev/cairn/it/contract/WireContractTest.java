@@ -28,7 +28,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.Timeout;
  * code are printed as lines of a table and compared with the table that etcd's Go code produces, and with the
  * descriptors in jetcd.
  */
-@Tag("contract")
 @Timeout(60)
 class WireContractTest {
     /** One file of each package; the remaining ones are found through their imports. */

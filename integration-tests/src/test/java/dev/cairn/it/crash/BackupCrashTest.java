@@ -44,7 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
  * restored as clients saw it then. Method: writers, full backups every second, and SIGKILL at random times that depend
  * on the seed; ranges that were read earlier are compared with restores.
  */
-@Tag("crash")
 @Timeout(300)
 class BackupCrashTest {
     private static final int ROUNDS = Trials.of(3);

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dcairn.seed=N} repeats a run, except for the interleaving of the writers. {@code
  * -Dcairn.crash.scale=N} multiplies the number of kills and damages.
  */
-@Tag("crash")
 @Timeout(300)
 class CrashTest {
     private static final int WRITERS = 8;

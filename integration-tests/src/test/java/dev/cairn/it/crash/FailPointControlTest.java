@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: tools that control etcd's fail points also work with ours. Method: the same requests, in the same order, to our
  * server and to the library that etcd uses; status codes, bodies and content types must be equal.
  */
-@Tag("oracle")
 @Timeout(180)
 class FailPointControlTest {
     /** Method, path and body. Uses only fail points that are never reached here, so that their counts do not change. */

@@ -37,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dcairn.failpoint.rounds=N} repeats all fail points N times; {@code -Dcairn.seed=N} repeats the order.
  */
-@Tag("crash")
 @Timeout(900)
 class FailPointCrashTest {
     private static final int WRITERS = 4;

@@ -26,8 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dcairn.failpoint.rounds=N} repeats the fail points of each test N times; {@code -Dcairn.seed=N} repeats
  * the writes.
  */
-@Tag("crash")
-@Tag("cluster")
 @Timeout(900)
 class GroupFailPointsTest {
     private static final int ROUNDS = Integer.getInteger("cairn.failpoint.rounds", 1);

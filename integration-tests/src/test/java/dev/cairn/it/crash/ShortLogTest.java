@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: {@code --force-new-cluster} refuses a log that ends before the store, as etcd does. Method: put an older copy
  * of the log back, as a restore of only one of two volumes would.
  */
-@Tag("oracle")
 @Timeout(120)
 class ShortLogTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);

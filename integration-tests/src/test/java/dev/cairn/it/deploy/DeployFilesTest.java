@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -38,7 +37,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The server accepts the settings in the example files, and the members of the Procfile form a cluster. */
-@Tag("cluster")
 @Timeout(180)
 class DeployFilesTest {
     private static final Path DEPLOY = Programs.repository().resolve("deploy");

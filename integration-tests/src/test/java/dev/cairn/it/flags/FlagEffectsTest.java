@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * file. The value of each single option is covered by unit tests; this test shows, with settings whose effect is
  * visible from outside, that all three sources reach the server.
  */
-@Tag("oracle")
 @Timeout(120)
 class FlagEffectsTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -18,7 +18,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * a server: the real etcd is run, and for ours the parser that its main uses is called in this process. A few errors
  * are found during the start, and both servers are run.
  */
-@Tag("oracle")
 @Timeout(120)
 class FlagErrorsTest {
     private static final Path TABLE =

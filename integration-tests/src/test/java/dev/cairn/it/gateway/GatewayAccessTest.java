@@ -11,13 +11,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Access control by host name and by origin. */
-@Tag("oracle")
 @Timeout(300)
 class GatewayAccessTest {
     private static final int LIMIT_MILLIS = 30_000;

@@ -6,13 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every call of the gateway, with valid and invalid input, with and without users. */
-@Tag("oracle")
 @Timeout(300)
 class GatewayCallsTest {
     private static final String GRPC_TYPE = "grpc-metadata-content-type";

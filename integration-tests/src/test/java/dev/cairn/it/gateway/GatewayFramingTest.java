@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: as in etcd, each HTTP chunk of a stream is one whole response, or a line end. Method: a watch and an observer
  * on both servers parse each chunk alone, while values and transactions of random sizes are written.
  */
-@Tag("oracle")
 @Timeout(900)
 class GatewayFramingTest {
     private static final String ALL = "\"key\":\"" + base64("/w/") + "\",\"range_end\":\"" + base64("/w0") + "\"";

@@ -3,7 +3,6 @@ package dev.cairn.it.gateway;
 import dev.cairn.testing.Seed;
 import java.nio.file.Path;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -12,7 +11,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends requests with random errors: both servers must report the same error, or none. A failure reports its seed;
  * {@code -Dcairn.seed=N} repeats it, {@code -Dcairn.fuzz.calls=N} sets the number of calls.
  */
-@Tag("oracle")
 @Timeout(3600)
 class GatewayFuzzTest {
     private static final int CALLS = Integer.getInteger("cairn.fuzz.calls", 400);

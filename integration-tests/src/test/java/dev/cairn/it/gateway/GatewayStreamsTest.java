@@ -21,13 +21,11 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.Function;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The streams of the gateway, as JSON lines and over WebSockets. */
-@Tag("oracle")
 @Timeout(300)
 class GatewayStreamsTest {
     private static final int DIGEST_BYTES = 32;

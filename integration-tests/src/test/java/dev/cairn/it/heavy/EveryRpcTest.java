@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dcairn.heavy.rounds=REGEX} selects rounds of the full product by their names. A round draws its requests
  * from the seed and its name, so they do not depend on the selection.
  */
-@Tag("cluster")
 @EnabledOnOs(OS.LINUX)
 class EveryRpcTest {
     /** Each failure costs a new cluster, and one fault may fail hundreds of rounds. */

@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Dcairn.heavy.loads=N} sets the number of seeds, and {@code -Dcairn.heavy.etcd=true} runs each on etcd too.
  * After a failure, the logs of all processes are kept.
  */
-@Tag("cluster")
 @EnabledOnOs(OS.LINUX)
 @Timeout(1800)
 class HeavyClientsTest {

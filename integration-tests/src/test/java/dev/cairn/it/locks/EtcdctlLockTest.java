@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests {@code etcdctl lock} and {@code elect}, which implement locks with keys, with several contenders, one of which
  * is killed.
  */
-@Tag("client")
 @Timeout(180)
 @SuppressWarnings("NullAway.Init") // The fields are set before each test.
 class EtcdctlLockTest {

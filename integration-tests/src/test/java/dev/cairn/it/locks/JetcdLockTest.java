@@ -27,13 +27,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the lock and election clients of jetcd, the Java client. */
-@Tag("client")
 @Timeout(120)
 @SuppressWarnings("NullAway.Init") // The fields are set before each test.
 class JetcdLockTest {

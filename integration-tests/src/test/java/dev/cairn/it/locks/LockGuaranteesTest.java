@@ -25,13 +25,11 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Guarantees of our lock and election services that go beyond etcd's, or that concern load. */
-@Tag("client")
 @Timeout(180)
 @SuppressWarnings("NullAway.Init") // The fields are set before each test.
 class LockGuaranteesTest {

@@ -19,7 +19,6 @@ import dev.cairn.proto.v3lockpb.LockResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: the lock and election services give the same responses as etcd's. Method: one script runs against our server
  * and a real etcd, both without data; all responses, including revisions, must be equal line by line.
  */
-@Tag("oracle")
 @Timeout(180)
 class LockServicesTest {
     @TempDir

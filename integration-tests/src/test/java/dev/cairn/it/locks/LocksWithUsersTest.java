@@ -40,7 +40,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,7 +49,6 @@ import org.junit.jupiter.api.io.TempDir;
  * make the same calls to our server and a real etcd: one may read and write the names' prefixes, one may only read
  * them, one may only write them, one has no permission, one sends an invalid token, one sends none.
  */
-@Tag("oracle")
 @Timeout(180)
 class LocksWithUsersTest {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);

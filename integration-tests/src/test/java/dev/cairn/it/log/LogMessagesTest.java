@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Method: a cluster is started and stopped and goes through a change of leader, slow requests, compaction, snapshots, a
  * full store and membership changes. The expected lines were logged by etcd 3.7.1 in the same situations.
  */
-@Tag("cluster")
 @Timeout(180)
 class LogMessagesTest {
     private static final Pattern LINE =

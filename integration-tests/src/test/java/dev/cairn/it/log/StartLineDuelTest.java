@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,7 +20,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Goal: the first log line of a start has the same fields as etcd's. Method: the same flags for both servers; ports,
  * directories and build information are ignored.
  */
-@Tag("oracle")
 @Timeout(120)
 class StartLineDuelTest {
     private static final Set<String> OWN = Set.of("ts", "caller", "git-sha", "go-version");

@@ -30,7 +30,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Where etcd becomes healthy in spite of its name servers, Cairn does too, at most ten seconds later. */
-@Tag("cluster")
 @Timeout(600)
 class NameFaultsTest {
     private static final Duration ETCD_LIMIT = Duration.ofSeconds(45);

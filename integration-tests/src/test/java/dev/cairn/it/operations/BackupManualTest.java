@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * three {@link Machine}s share a backup directory, and every block of commands on the page is run, with the runbooks to
  * which it refers.
  */
-@Tag("cluster")
 @Timeout(600)
 class BackupManualTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

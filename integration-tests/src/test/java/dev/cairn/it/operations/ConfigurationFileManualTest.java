@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
  * cluster and of {@code docs/operate/auth.md}. Method: three {@link Machine}s that have only a configuration file
  * follow them.
  */
-@Tag("cluster")
 @Tag("long")
 @Tag("faults")
 @Timeout(600)

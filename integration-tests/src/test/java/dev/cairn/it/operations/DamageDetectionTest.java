@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: damage is found, told from other failures, and leads to a repair where one is possible. */
-@Tag("cluster")
 @Timeout(400)
 class DamageDetectionTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: the steps of {@code etcdutl member} can be repeated, refuse what is unsafe, and work with etcd. The tests of
  * the runbooks take them with Cairn.
  */
-@Tag("cluster")
 @Timeout(600)
 class MemberCommandTest {
     @TempDir

@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: the commands of the runbooks work as they are printed. Method: one cluster of three {@link Machine}s has the
  * troubles one after the other, and every block of commands on the page is run. Slow and full disks are not provoked.
  */
-@Tag("cluster")
 @Tag("long")
 @Tag("faults")
 @Timeout(900)

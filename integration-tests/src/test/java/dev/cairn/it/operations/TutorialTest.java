@@ -23,7 +23,6 @@ import java.util.regex.Pattern;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  * block by block. It replaces the ports, on the page and in {@code bin/local-cluster}, and lengthens the timeouts for a
  * busy machine. SIGTERM stands in for Ctrl-C.
  */
-@Tag("cluster")
 @Timeout(900)
 class TutorialTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);

@@ -22,7 +22,6 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +34,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>{@code -Dcairn.seed=N} runs only that seed, {@code -Dcairn.calls=N} changes the number of calls of a run.
  */
-@Tag("oracle")
 @Timeout(300)
 class DifferentialTest {
     static final int CALLS = Integer.getInteger("cairn.calls", 1_000);

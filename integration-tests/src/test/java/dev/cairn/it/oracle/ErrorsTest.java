@@ -50,7 +50,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,7 +58,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: errors that the generated calls do not cause have the same code and text as in etcd. Method: one script for
  * each situation, run against our server and a real etcd; the results must be equal.
  */
-@Tag("oracle")
 @Timeout(240)
 class ErrorsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -48,7 +48,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +57,6 @@ import org.junit.jupiter.api.io.TempDir;
  * service, run against our server and a real etcd. The responses must be equal, except for values that each server
  * chooses: its IDs and the pages of its database.
  */
-@Tag("oracle")
 @Timeout(240)
 class FieldsTest {
     private static final int DIGEST_BYTES = 32;

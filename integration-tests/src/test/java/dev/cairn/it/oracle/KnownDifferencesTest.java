@@ -37,7 +37,6 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,7 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: where we keep what earlier releases of etcd did, {@code docs/reference/differences.md} is right about both
  * servers. Method: the same calls to both. A failure on etcd's side means that the difference has ended.
  */
-@Tag("oracle")
 @Timeout(120)
 class KnownDifferencesTest {
     /** No lease, and IDs with the shortest and the longest encodings. */

@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Goal: a transaction that deletes a key and puts it again neither loses the key nor ends the server. Method: both
  * servers get the same calls. When etcd behaves as Cairn does, {@link RecreatedKeys} is no longer needed.
  */
-@Tag("oracle")
 @Timeout(120)
 class RecreatedKeysTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");

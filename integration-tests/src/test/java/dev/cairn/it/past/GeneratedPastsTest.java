@@ -24,7 +24,6 @@ import org.opentest4j.TestAbortedException;
  * Method: the real releases live through a seeded {@link Past}. Then the cluster moves member by member, and by
  * snapshot.
  */
-@Tag("cluster")
 @Timeout(600)
 class GeneratedPastsTest {
     private static final int MANY = Integer.getInteger("cairn.pasts", 50);

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: the files that known faults of etcd leave are taken over rightly, or refused before they have changed. */
-@Tag("cluster")
 @Timeout(300)
 class KnownPastsTest {
     @TempDir

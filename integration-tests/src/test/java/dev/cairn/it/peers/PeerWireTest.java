@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.ThrowingRunnable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: our Raft core and a real etcd form one cluster over etcd's peer protocol, with either of them as the leader.
  * Method: a {@link RawMember} is added to a real member. With two voters, every commit requires both.
  */
-@Tag("oracle")
 @Timeout(180)
 class PeerWireTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -23,7 +23,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.assertj.core.api.SoftAssertions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: all requests under {@code /raft} get the same responses as from etcd. Method: the same requests to a real
  * member and to a {@link RawMember} with the same ID.
  */
-@Tag("oracle")
 @Timeout(120)
 class RaftEndpointsTest {
     /** Headers that are significant for peers. */

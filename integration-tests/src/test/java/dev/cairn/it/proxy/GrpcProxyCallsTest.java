@@ -52,7 +52,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,7 +62,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * equal, except for the IDs of cluster and members. For errors only the text is compared, because etcd's proxy replaces
  * most codes with Unknown.
  */
-@Tag("oracle")
 @Timeout(180)
 class GrpcProxyCallsTest {
     private static final long LEASE = 77;

@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Goal: a long call ends with its password, permission, role or user, but outlives its token. Method: a user opens each
  * kind of long call, loses something, and continues the calls. If it loses nothing, it must see the same as with etcd.
  */
-@Tag("oracle")
 @Timeout(400)
 class OutlivingStreamsTest {
     private static final String DIRECT = "direct";

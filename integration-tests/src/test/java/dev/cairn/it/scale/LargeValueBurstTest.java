@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Goal: small writes are not lost in a burst of large ones that followers forward. Method: both followers get as many
  * values of 1 MB as they take, and small writes at a steady rate. The members have the memory for 500 nodes.
  */
-@Tag("cluster")
 @Tag("long")
 @Tag("scale")
 @Timeout(300)

@@ -46,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
  * member joins, a million events are deleted and compacted, all members are defragmented, and the leader is killed.
  * {@code -Dcairn.scale.percent} selects a share of that size.
  */
-@Tag("cluster")
 @Tag("long")
 @Tag("scale")
 @Timeout(3600)

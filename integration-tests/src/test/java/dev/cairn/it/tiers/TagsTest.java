@@ -41,6 +41,17 @@ class TagsTest {
         assertThat(longTests).contains("SoakTest.java");
     }
 
+    @Test
+    void shouldHaveOnlyTagsThatSelectTests() throws IOException {
+        List<String> known = new ArrayList<>(List.of("smoke", "slow", "suite", "long"));
+        known.addAll(matches(PART, Files.readString(Programs.repository().resolve(".ci/long"))));
+        for (Path source : TestSources.all()) {
+            assertThat(matches(TAG, Files.readString(source)))
+                    .as("tags in %s", source)
+                    .isSubsetOf(known);
+        }
+    }
+
     /** {@link dev.cairn.it.process.Network} says why. */
     @Test
     void shouldChangeTheAddressesOfThisMachineOnlyInTheLongTier() throws IOException {

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: Cairn accepts the certificates that etcd does, and no others, from a client, a peer and a server. Method: see
  * {@link CertificateComparison}.
  */
-@Tag("oracle")
 @Timeout(900)
 class CertificateComparisonTest {
     @TempDir

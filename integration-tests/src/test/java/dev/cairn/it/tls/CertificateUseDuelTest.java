@@ -33,7 +33,6 @@ import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,7 +41,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: the same client certificates are accepted as by etcd, for all key usages that they and their CA certificate may
  * declare. Method: certificates as common guides create them, and random ones, presented to both servers.
  */
-@Tag("oracle")
 @Timeout(300)
 class CertificateUseDuelTest {
     private static final int RANDOM = 40;

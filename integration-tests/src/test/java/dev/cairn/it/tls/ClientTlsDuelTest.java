@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: clients that connect over TLS cannot distinguish our server from etcd. Method: the same tools connect with the
  * same files to our server and a real etcd.
  */
-@Tag("oracle")
 @Timeout(900)
 class ClientTlsDuelTest {
     private final Authority authority;

@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * other users, but all users may query themselves. The response "not found" therefore shows that the server considers
  * the client to be the user that it queries.
  */
-@Tag("oracle")
 @Timeout(300)
 class CommonNameDuelTest {
     private static final int SUBJECTS = 200;

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * certificates and with users. Method: a table of command lines. Exit codes and both outputs must be equal after IDs,
  * addresses and times have been masked. The tool's own list of flags is used to verify that the table is complete.
  */
-@Tag("client")
 @Tag("long")
 @Tag("comparisons")
 @Timeout(600)

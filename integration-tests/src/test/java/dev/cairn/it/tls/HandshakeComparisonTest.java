@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  * offers both servers random versions, suites, groups, signatures and protocols, for each kind of key. It leaves out
  * the offers that {@code docs/reference/differences.md} lists.
  */
-@Tag("oracle")
 @Timeout(1800)
 class HandshakeComparisonTest {
     private final long seed = Seed.choose();

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: each kind of listener serves the same pages as etcd's. Method: both servers have listeners of all kinds, and
  * every page is requested from each of them.
  */
-@Tag("oracle")
 @Timeout(600)
 class ListenersDuelTest {
     private static final List<String> PATHS =

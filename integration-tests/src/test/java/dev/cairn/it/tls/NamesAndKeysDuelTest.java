@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: client and peer ports serve each combination of host name, key type, key usage and TLS version, as etcd does.
  * Method: one pair of servers whose certificate is replaced; client and server present the same one.
  */
-@Tag("oracle")
 @Tag("long")
 @Tag("comparisons")
 @Timeout(300)

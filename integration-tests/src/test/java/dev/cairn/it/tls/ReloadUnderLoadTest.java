@@ -29,7 +29,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,7 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
  * only the new CA), with files that are renamed and files that are overwritten. Meanwhile, puts are sent over one
  * permanent connection, whose client has a CA that stays, and over a sequence of new connections.
  */
-@Tag("cluster")
 @Timeout(600)
 class ReloadUnderLoadTest {
     private static final int ROUNDS = Integer.getInteger("cairn.reload.rounds", 4);

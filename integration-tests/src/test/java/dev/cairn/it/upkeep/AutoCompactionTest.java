@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
  * writes; the compacted revision, as reported by {@code HashKV}, must advance and never reach revisions within the
  * retention.
  */
-@Tag("client")
 @Timeout(120)
 class AutoCompactionTest {
     private static final Duration RETENTION = Duration.ofSeconds(5);

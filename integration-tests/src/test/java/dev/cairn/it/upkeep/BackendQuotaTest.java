@@ -27,7 +27,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: a full store rejects only requests that need more space, and accepts them again automatically once there is
  * room.
  */
-@Tag("client")
 @Timeout(180)
 class BackendQuotaTest {
     private static final long QUOTA = 16 << 20;

@@ -20,7 +20,6 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,7 +31,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * at many revisions, including some outside the readable range. Every failure reports its seed;
  * {@code -Dcairn.seed=} repeats it.
  */
-@Tag("oracle")
 @Timeout(300)
 class HashKvTest {
     private static final int ROUNDS = 12;

@@ -26,7 +26,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  * etcd with the same history. Status, headers and body must be equal; JSON bodies are compared as JSON, and addresses
  * and IDs are replaced by names.
  */
-@Tag("client")
 @Timeout(300)
 class PeerPortTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -17,7 +17,6 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * keys, one with 20 versions, a deletion, a key of 700 bytes, a lease, a user with a role, a compaction at revision 30,
  * and enough long values for a compression dictionary. The last of these are only in the archive, not in the backup.
  */
-@Tag("oracle")
 @Timeout(120)
 class StoredFormatsTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);

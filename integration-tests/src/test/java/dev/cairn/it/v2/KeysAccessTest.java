@@ -14,13 +14,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Access to the v2 keys: with authentication enabled, and with v2 disabled. */
-@Tag("cluster")
 @Timeout(120)
 class KeysAccessTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();

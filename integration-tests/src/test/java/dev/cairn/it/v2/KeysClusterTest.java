@@ -19,13 +19,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests v2 on a cluster of three members of ours. */
-@Tag("cluster")
 @Timeout(300)
 class KeysClusterTest {
     private static final int CLIENTS = 9;

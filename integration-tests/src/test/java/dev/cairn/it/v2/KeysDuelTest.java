@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends the same requests to an etcd 3.4 and to our server; indexes are mapped, everything else must be equal. */
-@Tag("oracle")
 @Timeout(600)
 class KeysDuelTest {
     /** The maximum distance between the index of a wait and the current one; etcd 3.4 keeps a thousand events. */

@@ -14,7 +14,6 @@ import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaUsage;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -42,8 +41,6 @@ public final class PrefixQuotas {
     /** Replaced as a whole. */
     private volatile List<PrefixQuota> suspended = List.of();
 
-    private volatile QuotaLevel level = QuotaLevel.NONE;
-
     /** A quota and its usage. */
     static final class Account {
         final KeyRange range;
@@ -66,13 +63,6 @@ public final class PrefixQuotas {
             this.range = KeyRange.ofPrefix(quota.getPrefix());
         }
 
-        private QuotaLevel level() {
-            if (exempting) {
-                return QuotaLevel.EXEMPTING;
-            }
-            return QuotaRules.isExtended(quota) ? QuotaLevel.EXTENDED : QuotaLevel.BASIC;
-        }
-
         private boolean lacksExemption() {
             return !exempting && QuotaRules.needsExemption(quota);
         }
@@ -92,16 +82,6 @@ public final class PrefixQuotas {
     /** Whether no quota is in force. */
     public boolean isEmpty() {
         return accounts.isEmpty();
-    }
-
-    /** Whether a quota in force is {@linkplain QuotaRules extended}. */
-    public boolean hasExtended() {
-        return level.compareTo(QuotaLevel.EXTENDED) >= 0;
-    }
-
-    /** The rules that a member must know to enforce the quotas in force. */
-    public QuotaLevel level() {
-        return level;
     }
 
     /** Whether {@link #addExemptions} would change a quota. */
@@ -246,10 +226,6 @@ public final class PrefixQuotas {
             account.enclosing = covering(before, account.quota.getPrefix());
             before = account;
         }
-        level = next.values().stream()
-                .map(Account::level)
-                .max(Comparator.naturalOrder())
-                .orElse(QuotaLevel.NONE);
         accounts = next;
     }
 

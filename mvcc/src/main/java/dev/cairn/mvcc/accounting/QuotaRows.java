@@ -16,7 +16,7 @@ import dev.cairn.proto.cairnpb.PrefixQuota;
  *
  * <p>Each value is a {@code PrefixQuota}, after a zero byte if it is {@linkplain QuotaRules extended}. No message
  * begins with that byte, so an earlier release refuses such a store, and does not decide its writes by other rules. For
- * the same reason, a quota that is {@link QuotaLevel#EXEMPTING} has two zero bytes.
+ * the same reason, a quota that exempts Kubernetes' compaction key has two zero bytes.
  */
 public final class QuotaRows {
     static final ByteString IN_FORCE = ByteString.copyFromUtf8("cairn/quota/");

@@ -146,8 +146,6 @@ class QuotaLimitsTest {
         set(PrefixQuota.newBuilder().setMaxKeys(1).build());
 
         assertThat(store.quotas().lacksExemptions()).isFalse();
-        store.quotas().addExemptions(store);
-        assertThat(store.quotas().level()).isEqualTo(QuotaLevel.EXTENDED);
     }
 
     @Test
@@ -211,7 +209,6 @@ class QuotaLimitsTest {
         restart();
 
         assertThat(store.quotas().list().get(0).getQuota()).isEqualTo(basic);
-        assertThat(store.quotas().hasExtended()).isFalse();
     }
 
     @Test

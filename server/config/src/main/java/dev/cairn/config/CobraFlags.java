@@ -124,11 +124,6 @@ public final class CobraFlags {
         return rest.isEmpty() ? words.poll() : rest;
     }
 
-    /** Takes the next word if it matches. Returns null otherwise. */
-    public @Nullable String takeWordIf(Predicate<String> wanted) {
-        return !words.isEmpty() && wanted.test(words.element()) ? words.remove() : null;
-    }
-
     /** The words that are neither flags nor values. They are complete once {@link #next} has returned false. */
     public List<String> arguments() {
         return List.copyOf(arguments);

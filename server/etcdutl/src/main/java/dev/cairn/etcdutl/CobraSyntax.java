@@ -121,10 +121,6 @@ final class CobraSyntax {
     private void readBoolean(OptionSpec option, CobraFlags line) {
         String name = option.longestName();
         String text = line.attached();
-        if (text == null && option.arity().max() > 0) {
-            // Unlike in Cobra, the flags of a restore may be followed by their value, as earlier releases allowed.
-            text = line.takeWordIf(word -> word.equalsIgnoreCase("true") || word.equalsIgnoreCase("false"));
-        }
         boolean value = text == null || bool(name, text);
         if (option.usageHelp()) {
             helpFlag = value;

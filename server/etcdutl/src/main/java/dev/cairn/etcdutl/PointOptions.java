@@ -29,7 +29,7 @@ final class PointOptions {
     private Optional<String> time = Optional.empty();
 
     @Option(
-            names = {"--branch", "--line"},
+            names = "--branch",
             paramLabel = "ID",
             description = "The cluster to restore, where several have written backups. 'backup list' shows them.")
     private Optional<String> branch = Optional.empty();

@@ -101,12 +101,6 @@ final class QuotaCommand {
             throw new CommandException("a quota needs at least one limit above 0", CommandException.BAD_ARGUMENTS);
         }
         QuotaUsage usage = cluster.call(admin -> admin.quotaSet(quota));
-        if (maxHistoryBytes > 0 && !usage.hasHistoryBytes()) {
-            throw new CommandException(
-                    "the member has set the quota without --max-history-bytes, which its release does not know;"
-                            + " upgrade all members, and set the quota again",
-                    CommandException.FAILURE);
-        }
         print(List.of(usage), json);
         if (maxHistoryBytes == 0) {
             spec.commandLine()

@@ -81,8 +81,6 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
 
     @Option(
             names = "--skip-hash-check",
-            arity = "0..1",
-            fallbackValue = "true",
             description = "Ignore the snapshot's integrity hash. Required for a database copied from a data directory.")
     private boolean skipHashCheck;
 
@@ -94,8 +92,6 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
 
     @Option(
             names = "--mark-compacted",
-            arity = "0..1",
-            fallbackValue = "true",
             description =
                     "Mark the latest revision after restore as compacted. Required with --bump-revision, else refused.")
     private boolean markCompacted;

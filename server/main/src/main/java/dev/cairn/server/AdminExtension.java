@@ -107,7 +107,7 @@ final class AdminExtension implements Extension {
                 store.quotas(),
                 replication.cluster(),
                 replication.status()::isLeader,
-                peers::resumesQuotas,
+                peers::enforcesQuotas,
                 replication.reads(),
                 replication.internalProposer());
         var local = new AdminService.Local(

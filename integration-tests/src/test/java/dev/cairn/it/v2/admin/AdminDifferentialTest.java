@@ -13,13 +13,11 @@ import java.util.List;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests for members, statistics and users get the same responses as from etcd 3.4: status, headers and body. */
-@Tag("oracle")
 @Timeout(300)
 class AdminDifferentialTest {
     private static final String ROOT = "root:rp";

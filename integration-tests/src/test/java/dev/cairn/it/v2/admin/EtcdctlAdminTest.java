@@ -7,13 +7,11 @@ import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Administrators can continue to use the etcdctl of etcd 3.4: its output is the same as with etcd 3.4. */
-@Tag("client")
 @Timeout(300)
 class EtcdctlAdminTest {
     @TempDir

@@ -11,13 +11,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users of keys can continue to use the etcdctl of etcd 3.4: its output is the same as with etcd 3.4. */
-@Tag("client")
 @Timeout(300)
 class EtcdctlKeysTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);

@@ -24,7 +24,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +35,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Founding members find each other through keys of the v2 API, with either implementation as the member and as the
  * discovery service.
  */
-@Tag("cluster")
 @Timeout(300)
 class V2DiscoveryTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -7,7 +7,6 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
-import dev.cairn.mvcc.accounting.QuotaLevel;
 import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -16,16 +15,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Activates the quotas of a restored snapshot, which are suspended at first. Once all members support it, the leader
+ * Activates the quotas of a restored snapshot, which are suspended at first. Once all members run Cairn, the leader
  * proposes them like new quotas. So they take effect at the same entry on every member, and never apply to an entry
  * that an etcd member has applied without them.
  *
  * <p>In the same way, this class adds margins to quotas that were set without one, and exempts Kubernetes'
- * compaction key from limits on history, once all members support that.
+ * compaction key from limits on history.
  *
  * <p>{@link #doWork} is confined to the housekeeping thread. At most one round of proposals is in flight.
  */
@@ -38,7 +38,7 @@ public final class QuotaResumption {
     private final PrefixQuotas quotas;
     private final Cluster cluster;
     private final BooleanSupplier leading;
-    private final Support resumes;
+    private final LongPredicate enforces;
     private final ReadGate reads;
     private final Proposer proposer;
     private final CompletableFuture<Void> waited = new CompletableFuture<>();
@@ -50,27 +50,18 @@ public final class QuotaResumption {
     private boolean waiting;
     private long sinceNanos;
 
-    /** What the other members can do. */
-    public interface Support {
-        /**
-         * Whether the member is connected and can activate suspended quotas.
-         *
-         * @param level the rules that the member must know
-         */
-        boolean test(long member, QuotaLevel level);
-    }
-
+    /** @param enforces whether a member is connected, and enforces quotas */
     public QuotaResumption(
             PrefixQuotas quotas,
             Cluster cluster,
             BooleanSupplier leading,
-            Support resumes,
+            LongPredicate enforces,
             ReadGate reads,
             Proposer proposer) {
         this.quotas = quotas;
         this.cluster = cluster;
         this.leading = leading;
-        this.resumes = resumes;
+        this.enforces = enforces;
         this.reads = reads;
         this.proposer = proposer;
     }
@@ -93,8 +84,6 @@ public final class QuotaResumption {
             upgradeRules();
             return 0;
         }
-        QuotaLevel level =
-                quotas.suspended().stream().anyMatch(QuotaRules::isExtended) ? QuotaLevel.EXTENDED : QuotaLevel.BASIC;
         if (!waiting) {
             waiting = true;
             sinceNanos = nowNanos;
@@ -103,10 +92,10 @@ public final class QuotaResumption {
             LOG.atWarn()
                     .setMessage("prefix quotas of a snapshot are suspended until all members respond and support them")
                     .addKeyValue("quotas", quotas.suspended().size())
-                    .addKeyValue("waiting-for", missing(level))
+                    .addKeyValue("waiting-for", missing())
                     .log();
         }
-        if (leading.getAsBoolean() && beginRound(level)) {
+        if (leading.getAsBoolean() && beginRound()) {
             // Catch up first: an earlier leader may have activated a quota, and an operator may have changed it since.
             reads.await(Completion.of(index -> propose(), error -> inFlight.decrementAndGet()));
         }
@@ -118,24 +107,23 @@ public final class QuotaResumption {
         if (!leading.getAsBoolean()) {
             return;
         }
-        if (quotas.list().stream().anyMatch(usage -> QuotaRules.lacksMargin(usage.getQuota()))
-                && beginRound(QuotaLevel.EXTENDED)) {
-            LOG.info("giving margins to prefix quotas, because all members support them");
+        if (quotas.list().stream().anyMatch(usage -> QuotaRules.lacksMargin(usage.getQuota())) && beginRound()) {
+            LOG.info("giving margins to prefix quotas that lack them");
             propose(QuotaEntry.addingMargins());
-        } else if (quotas.lacksExemptions() && beginRound(QuotaLevel.EXEMPTING)) {
-            LOG.info("exempting Kubernetes' compaction key from limits on history, because all members support that");
+        } else if (quotas.lacksExemptions() && beginRound()) {
+            LOG.info("exempting Kubernetes' compaction key from limits on history");
             propose(QuotaEntry.addingExemptions());
         }
     }
 
-    private boolean beginRound(QuotaLevel level) {
-        return missing(level).isEmpty() && inFlight.compareAndSet(0, 1);
+    private boolean beginRound() {
+        return missing().isEmpty() && inFlight.compareAndSet(0, 1);
     }
 
-    private List<String> missing(QuotaLevel level) {
+    private List<String> missing() {
         return cluster.view().members().stream()
                 .map(Member::id)
-                .filter(id -> id != cluster.localId() && !resumes.test(id, level))
+                .filter(id -> id != cluster.localId() && !enforces.test(id))
                 .map(Long::toHexString)
                 .toList();
     }

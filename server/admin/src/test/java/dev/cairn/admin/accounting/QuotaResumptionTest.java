@@ -8,7 +8,6 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
-import dev.cairn.mvcc.accounting.QuotaLevel;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
@@ -21,10 +20,10 @@ import org.junit.jupiter.api.Test;
 
 class QuotaResumptionTest {
     private final List<InternalRaftRequest> proposed = new ArrayList<>();
-    private QuotaLevel known = QuotaLevel.BASIC;
+    private boolean allRunCairn;
 
     @Test
-    void shouldAddEachRuleOnceAfterTheLastMemberIsUpgraded() throws KvException {
+    void shouldAddEachRuleOnceWhenAllMembersRunCairn() throws KvException {
         try (MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()))) {
             Cluster cluster = new Cluster(new MemberIdentity(1, 1), store);
             cluster.add(new Member(2, List.of("http://127.0.0.1:2380"), false, "peer", List.of()));
@@ -37,7 +36,7 @@ class QuotaResumptionTest {
                     store.quotas(),
                     cluster,
                     () -> true,
-                    (member, level) -> known.compareTo(level) >= 0,
+                    member -> allRunCairn,
                     read -> read.complete(1L),
                     (request, completion) -> {
                         proposed.add(request.build());
@@ -53,13 +52,11 @@ class QuotaResumptionTest {
 
             resumption.doWork(0);
             assertThat(proposed).isEmpty();
-            known = QuotaLevel.EXTENDED;
+            allRunCairn = true;
             resumption.doWork(1);
-            resumption.doWork(2);
 
             assertThat(proposed).singleElement().matches(QuotaEntry::addsMargins);
 
-            known = QuotaLevel.EXEMPTING;
             resumption.doWork(3);
             resumption.doWork(4);
             assertThat(proposed).hasSize(2).last().matches(QuotaEntry::addsExemptions);

@@ -47,7 +47,7 @@ public final class LegacyChecks {
                 placeOf.apply(branch.directory()) + " has backups of a cluster and of its copy; specify one of them:");
         for (long line : List.of(conflicts.get(0).timeline(), conflicts.get(0).other())) {
             Catalog own = LegacyLayout.line(branch, line);
-            text.append("\n  --line=" + BackupDirectory.hex(line) + "  from "
+            text.append("\n  --branch=" + BackupDirectory.hex(line) + "  from "
                     + own.fulls().get(0).time() + " to about " + own.newest() + ", revisions " + own.lowestRevision()
                     + " to at least " + own.highestRevision());
         }

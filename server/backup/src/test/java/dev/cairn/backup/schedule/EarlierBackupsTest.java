@@ -143,7 +143,7 @@ class EarlierBackupsTest {
         BackupDirectory.named(top.resolve("all"), FOUNDING)
                 .mark(new Marker.Conflict(production.timeline(), copy.timeline()).name());
         assertThatThrownBy(() -> restore(production, "all", production.latest()))
-                .hasMessageContainingAll("and of its copy", "--line=" + BackupDirectory.hex(production.timeline()));
+                .hasMessageContainingAll("and of its copy", "--branch=" + BackupDirectory.hex(production.timeline()));
         assertThat(production.restore(
                         BackupSource.of(top.resolve("all"), null),
                         production.latest(),

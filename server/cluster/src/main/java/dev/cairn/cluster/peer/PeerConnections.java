@@ -24,8 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,8 +54,6 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     private final Map<Long, List<String>> known = new HashMap<>();
     /** The members that were introduced, and that the log has neither added nor removed yet. Confined likewise. */
     private final List<Member> introduced = new ArrayList<>();
-    /** The members whose latest request came from etcd. */
-    private final Set<Long> etcdMembers = ConcurrentHashMap.newKeySet();
 
     /**
      * @param traffic records every received message
@@ -193,12 +189,12 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     }
 
     boolean hasEtcdMember() {
-        return cluster.view().members().stream().anyMatch(member -> etcdMembers.contains(member.id()));
+        return cluster.view().members().stream().anyMatch(member -> fence.runsEtcd(member.id()));
     }
 
-    /** Whether the member is connected, and does at least this with quotas. */
-    public boolean supportsQuotas(long memberId, RaftHost.QuotaSupport least) {
-        return fence.supports(memberId, least) && isActive(memberId);
+    /** Whether the member is connected, and enforces quotas. */
+    public boolean enforcesQuotas(long memberId) {
+        return fence.runsCairn(memberId) && isActive(memberId);
     }
 
     @Override
@@ -249,17 +245,8 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         }
 
         @Override
-        public void reportQuotaSupport(long id, QuotaSupport support) {
-            fence.report(id, support);
-        }
-
-        @Override
         public void reportServer(long id, boolean isEtcd) {
-            if (isEtcd && cluster.view().member(id) != null) {
-                etcdMembers.add(id);
-            } else {
-                etcdMembers.remove(id);
-            }
+            fence.report(id, isEtcd);
         }
 
         @Override

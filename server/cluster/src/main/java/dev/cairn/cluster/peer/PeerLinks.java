@@ -15,12 +15,10 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
-import dev.cairn.mvcc.accounting.QuotaLevel;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerNetwork;
 import dev.cairn.peers.PeerRoutes;
-import dev.cairn.peers.RaftHost.QuotaSupport;
 import dev.cairn.storage.snapshot.OutgoingSnapshots;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.net.EventLoops;
@@ -119,12 +117,10 @@ public final class PeerLinks implements AutoCloseable {
         return new PeerVersions(queries, self, VERSION_LIMIT);
     }
 
-    /** Whether the member is connected, and can put suspended quotas of this level in force. */
-    public boolean resumesQuotas(long memberId, QuotaLevel level) {
+    /** Whether the member is connected, and enforces quotas. */
+    public boolean enforcesQuotas(long memberId) {
         PeerConnections current = connections;
-        return current != null
-                && current.supportsQuotas(memberId, QuotaSupport.RESUMES)
-                && current.supportsQuotas(memberId, QuotaFence.needed(level));
+        return current != null && current.enforcesQuotas(memberId);
     }
 
     /** Whether another member ran etcd when it was last heard. */

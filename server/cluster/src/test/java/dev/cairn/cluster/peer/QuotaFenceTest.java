@@ -10,7 +10,6 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.peers.RaftHost.QuotaSupport;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -59,12 +58,12 @@ class QuotaFenceTest {
         assertThat(fence.outgoing(PUT)).isSameAs(PUT);
         assertThat(fence.outgoing(QUOTA)).isNull();
         assertThat(fence.outgoing(SNAPSHOT)).isNull();
-        assertThat(fence.supports(PEER, QuotaSupport.RESUMES)).isFalse();
+        assertThat(fence.runsCairn(PEER)).isFalse();
     }
 
     @Test
     void shouldExcludeAnEtcdAndLaterReplaceTheEntriesOfQuotasByASnapshot() throws KvException {
-        fence.report(PEER, QuotaSupport.NONE);
+        fence.report(PEER, true);
         set(BASIC);
         assertThat(fence.excludes(PEER)).isTrue();
         assertThat(fence.outgoing(PUT)).isNull();
@@ -76,48 +75,21 @@ class QuotaFenceTest {
     }
 
     @Test
-    void shouldSendEverythingToAnEarlierReleaseButNotResumeQuotasBesideIt() throws KvException {
-        fence.report(PEER, QuotaSupport.ENFORCES);
-        set(BASIC);
-
-        assertThat(fence.outgoing(QUOTA)).isSameAs(QUOTA);
-        assertThat(fence.outgoing(SNAPSHOT)).isSameAs(SNAPSHOT);
-        assertThat(fence.supports(PEER, QuotaSupport.RESUMES)).isFalse();
-    }
-
-    @Test
-    void shouldKeepExtendedQuotasFromAnEarlierReleaseUntilItIsUpgraded() throws KvException {
-        fence.report(PEER, QuotaSupport.RESUMES);
-        set(BASIC);
-        assertThat(fence.outgoing(QUOTA)).isSameAs(QUOTA);
-        assertThat(fence.outgoing(append(QuotaEntry.of(EXTENDED)))).isEqualTo(SNAPSHOT);
-        assertThat(fence.outgoing(append(QuotaEntry.addingMargins()))).isEqualTo(SNAPSHOT);
-
+    void shouldSendEverythingOnceEtcdHasBeenReplacedByCairn() throws KvException {
+        List<Message> changes = List.of(
+                QUOTA,
+                append(QuotaEntry.of(EXTENDED)),
+                append(QuotaEntry.addingMargins()),
+                append(QuotaEntry.addingExemptions()));
+        fence.report(PEER, true);
+        assertThat(changes).map(fence::outgoing).containsOnly(SNAPSHOT);
         set(EXTENDED);
-        assertThat(fence.excludes(PEER)).isTrue();
-        assertThat(fence.outgoing(PUT)).isNull();
-        assertThat(fence.outgoing(SNAPSHOT)).isNull();
 
-        fence.report(PEER, QuotaSupport.EXTENDED);
+        fence.report(PEER, false);
+
         assertThat(fence.excludes(PEER)).isFalse();
+        assertThat(changes).map(fence::outgoing).isEqualTo(changes);
         assertThat(fence.outgoing(SNAPSHOT)).isSameAs(SNAPSHOT);
-    }
-
-    @Test
-    void shouldKeepTheExemptionFromAnEarlierReleaseWhileItIsInForce() throws KvException {
-        Message exemption = append(QuotaEntry.addingExemptions());
-        fence.report(PEER, QuotaSupport.EXTENDED);
-        set(EXTENDED);
-        assertThat(fence.outgoing(PUT)).isSameAs(PUT);
-
-        store.quotas().addExemptions(store);
-        assertThat(fence.excludes(PEER)).isTrue();
-        assertThat(fence.outgoing(SNAPSHOT)).isNull();
-
-        set(BASIC);
-        assertThat(fence.outgoing(exemption)).isEqualTo(SNAPSHOT);
-        fence.report(PEER, QuotaSupport.EXEMPTING);
-        assertThat(fence.outgoing(exemption)).isSameAs(exemption);
     }
 
     private static Message append(InternalRaftRequest.Builder request) {

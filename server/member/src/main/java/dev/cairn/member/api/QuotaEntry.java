@@ -5,7 +5,6 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
-import dev.cairn.mvcc.accounting.QuotaLevel;
 import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.cairnpb.PrefixQuota;
@@ -82,31 +81,21 @@ public final class QuotaEntry {
 
     /** Whether the entry changes a quota. Does not parse the request. */
     public static boolean is(Entry entry) {
-        return levelOf(entry) != QuotaLevel.NONE;
-    }
-
-    /** The rules that a member must know to apply the entry. Does not parse the request. */
-    public static QuotaLevel levelOf(Entry entry) {
         if (entry.type() != EntryType.NORMAL) {
-            return QuotaLevel.NONE;
+            return false;
         }
         CodedInputStream in = entry.data().newCodedInput();
         try {
             for (int tag = in.readTag(); tag != 0 && in.skipField(tag); tag = in.readTag()) {
-                QuotaLevel level = switch (WireFormat.getTagFieldNumber(tag)) {
-                    case BASIC -> QuotaLevel.BASIC;
-                    case EXTENDED, MARGINS -> QuotaLevel.EXTENDED;
-                    case EXEMPTIONS -> QuotaLevel.EXEMPTING;
-                    default -> QuotaLevel.NONE;
-                };
-                if (level != QuotaLevel.NONE) {
-                    return level;
+                int number = WireFormat.getTagFieldNumber(tag);
+                if (number >= BASIC && number <= EXEMPTIONS) {
+                    return true;
                 }
             }
-            return QuotaLevel.NONE;
+            return false;
         } catch (IOException e) {
             // Not a request at all, which the apply step reports.
-            return QuotaLevel.NONE;
+            return false;
         }
     }
 
