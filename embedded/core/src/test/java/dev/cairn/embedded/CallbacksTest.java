@@ -20,6 +20,7 @@ import dev.cairn.client.Watch;
 import dev.cairn.clientcore.BlockingClient;
 import dev.cairn.clientcore.Connection;
 import dev.cairn.clientcore.port.Endpoints;
+import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.time.Duration;
 import java.util.Optional;
@@ -185,7 +186,7 @@ class CallbacksTest {
         // Opens an entry that nobody ends. It fails while the apply loop has one open.
         await().pollInSameThread()
                 .ignoreException(IllegalStateException.class)
-                .until(() -> member.server().store().put(put).hasHeader());
+                .until(() -> ((StoreWrites) member.server().store()).put(put).hasHeader());
         await().until(() -> !member.isRunning()
                 || Thread.getAllStackTraces().values().stream()
                         .flatMap(Stream::of)

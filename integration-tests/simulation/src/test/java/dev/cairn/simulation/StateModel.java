@@ -75,7 +75,8 @@ final class StateModel {
     }
 
     private static Rest restOf(MemberCore core) {
-        MvccStore store = core.stateMachine().store();
+        // The simulation has one thread, so it may read the tables.
+        MvccStore store = (MvccStore) core.stateMachine().store();
         Map<ByteString, ByteString> leaseRows = new HashMap<>();
         store.forEach(Table.LEASE, leaseRows::put);
         AuthSnapshot auth = core.accessControl().users().snapshot();

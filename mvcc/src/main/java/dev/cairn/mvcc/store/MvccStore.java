@@ -19,14 +19,12 @@ import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeaseAttachments;
 import dev.cairn.mvcc.Revision;
-import dev.cairn.mvcc.RevisionLog;
 import dev.cairn.mvcc.StoreFailedException;
 import dev.cairn.mvcc.StoreLimits;
 import dev.cairn.mvcc.StoreMeter;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.StoreSizes;
 import dev.cairn.mvcc.Table;
-import dev.cairn.mvcc.Tables;
 import dev.cairn.mvcc.accounting.Accounting;
 import dev.cairn.mvcc.accounting.KeySampler;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
@@ -61,7 +59,6 @@ import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.snapshot.TableJournal;
 import dev.cairn.mvcc.view.CompactionPins;
-import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.HistoryReader;
 import dev.cairn.mvcc.view.LeasedKeyReader;
 import dev.cairn.mvcc.view.ReadView;
@@ -87,30 +84,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The MVCC store: every revision of every key.
+ * The MVCC store: every revision of every key. Only its owner, which opens and closes it, has this type. All others get
+ * the view for their role: the apply loop gets {@link StoreWrites}, and other threads {@link SharedStore} or one of its
+ * parts.
  *
- * <p><b>Threads.</b> A single apply loop writes. {@link #put}, {@link #deleteRange}, {@link #txn}, {@link #deleteKeys},
- * {@link #attachMore}, {@link #attachAll}, {@link #scheduleCompaction}, {@link #confState}, {@link #applied} and the
- * {@link Tables} methods are confined to it. Reads, statistics, hashes, {@link #defragment} and {@link #close} may be
- * called on any thread. A read takes no lock that a write needs, and it sees a single consistent revision.
- *
- * <p><b>Log entries.</b> All writes since the previous call of {@link #applied} belong to one log entry. They become
- * durable together with the index given there, or not at all: after a crash, {@link #appliedState} names the last entry
- * whose writes are durable, and the caller resumes with the next one. Every entry must be closed with {@code applied},
- * even if it was refused or changed nothing.
- *
- * <p><b>Errors.</b> A method that throws {@link KvException} has changed nothing, unless the response to a write is too
- * large. {@link StoreFailedException} means that the backend has failed,
- * {@link DamagedStoreException} that its content is damaged, and
- * {@link IllegalStateException} that the store is closed or that the caller has broken one of the rules above.
+ * <p>A method that throws {@link KvException} has changed nothing, unless the response to a write is too large.
+ * {@link StoreFailedException} means that the backend has failed, {@link DamagedStoreException} that its content is
+ * damaged, and {@link IllegalStateException} that the store is closed or that the caller has broken a rule of its view.
  *
  * <p>Keys must not be empty. The caller has already validated the form of requests, including the number of operations
  * and duplicate keys in transactions.
  */
-public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
-    /** For reads that need not make way for others. */
-    public static final Runnable UNSLICED = ReadView.UNSLICED;
-
+public final class MvccStore implements StoreWrites, AutoCloseable {
     private static final EventListener NO_LISTENER = (mainRevision, events) -> {};
 
     /** Package-private for tests that inspect the internal state. */
@@ -191,15 +176,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         }
     }
 
-    /**
-     * Sets the lease attachments, and starts attaching every stored key to its lease, if that lease exists. Call this
-     * before the first write, and again after {@link #replace}; without it, no lease exists.
-     *
-     * <p>If the store has up to some ten thousand keys, all of them are attached on return. If it has more,
-     * {@link #attachMore} and {@link #attachAll} continue the scan; entries may be applied in between, and
-     * {@link LeaseAttachments#attachedAll} reports the end. The scan also counts the keys: a count that differs from
-     * the recorded number of keys means damage.
-     */
+    @Override
     public void setLeases(LeaseAttachments attachments) {
         setLeases(attachments, state.limits().leaseScan());
     }
@@ -216,55 +193,47 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return leaseScan;
     }
 
-    /**
-     * Attaches some thousand more keys to their leases. Call this repeatedly between log entries, interleaved with
-     * other work.
-     *
-     * @return whether there are more keys to attach
-     */
+    @Override
     public boolean attachMore() {
         return leaseScan.step();
     }
 
-    /**
-     * Attaches all remaining keys to their leases. Call this before an operation that depends on which keys are
-     * attached to a lease, and not in the middle of an entry's writes.
-     */
+    @Override
     public void attachAll() {
         leaseScan.finish(flusher::countEntryStep);
     }
 
-    /** Sets the listener for changes; a setter, because the listener reads this store. Call before the first write. */
+    @Override
     public void setListener(EventListener eventListener) {
         listener = eventListener;
     }
 
-    /** The applied state that the backend held when the store was opened. */
+    @Override
     public AppliedState appliedState() {
         return appliedAtOpen;
     }
 
-    /** The flusher, which the server runs on its own thread. */
+    @Override
     public Flusher flusher() {
         return flusher;
     }
 
-    /** Size figures of the backend, for metrics. Thread-safe. */
+    @Override
     public BackendStats backendStats() {
         return state.backend().stats();
     }
 
-    /** The estimated memory taken by changes that are not flushed yet, in bytes. Thread-safe. */
+    @Override
     public long overlayBytes() {
         return state.overlay().view().bytes();
     }
 
-    /** The memory of the overlay, and that which is set aside for the index and the journal. Thread-safe. */
+    @Override
     public long memoryBytes() {
         return overlayBytes() + indexBytesMax + journal.bytesMax();
     }
 
-    /** The size of the overlay, in bytes, above which writes wait for the flusher. */
+    @Override
     public long overlayBytesMax() {
         return overlayBytesMax;
     }
@@ -279,12 +248,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return state.compacted();
     }
 
-    /**
-     * Evaluates a range at the requested revision, or at the current one if that is 0 or less. The field
-     * {@code serializable} is ignored; the caller handles it.
-     *
-     * @throws KvException COMPACTED or FUTURE_REVISION
-     */
+    @Override
     public RangeResult range(RangeRequest request) throws KvException {
         meter.onRange();
         accounting.reads().record(request.getKey());
@@ -292,16 +256,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return atRevision(request.getRevision(), (view, main, current) -> query.evaluate(view, main, current));
     }
 
-    /**
-     * As {@link #range(RangeRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory. The
-     * remaining key-values are only measured, and their values are read later, through {@link RangeResult#deferred}.
-     * Close the result.
-     *
-     * @param memory counts what the result holds beyond the kept key-values
-     * @param endSlice runs after each slice of some thousand keys, while the read keeps its view. It may block, but
-     *     must not use the store
-     * @throws KvException also RESPONSE_TOO_LARGE
-     */
+    @Override
     public RangeResult range(RangeRequest request, long keptBytesMax, ResponseReservation memory, Runnable endSlice)
             throws KvException {
         meter.onRange();
@@ -315,28 +270,22 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
                         retention -> query.evaluate(view.slicedBy(endSlice), main, current, retention)));
     }
 
-    /** Whether the range is known to take about as long as a get. Finding that out takes no longer. */
+    @Override
     public boolean isShort(RangeRequest request) {
         return ShortReads.isShort(state, request);
     }
 
-    /** As {@link #isShort(RangeRequest)}, for a transaction that consists only of compares and ranges. */
+    @Override
     public boolean isShort(TxnRequest request) {
         return ShortReads.isShort(state, request);
     }
 
-    /** Whether the range holds a key at the current revision. Does not count as a client's range in the metrics. */
+    @Override
     public boolean holdsAny(KeyRange range) throws KvException {
         return atRevision(0, (view, main, current) -> view.range(range, main).next());
     }
 
-    /**
-     * Opens a range that is read in pieces. Revision filters and sort orders must not be set; a sort target without an
-     * order sorts each piece separately. Each piece keeps at most about {@code keptBytesMax} bytes in memory, as in
-     * {@link #range(RangeRequest, long, ResponseReservation, Runnable)}.
-     *
-     * @throws KvException COMPACTED or FUTURE_REVISION
-     */
+    @Override
     public RangeReader rangeStream(RangeRequest request, long keptBytesMax) throws KvException {
         meter.onRange();
         accounting.reads().record(request.getKey());
@@ -346,11 +295,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
                         new StreamedRange(state, request, main, current, retentionFactory, keptBytesMax));
     }
 
-    /**
-     * Evaluates a transaction that consists only of compares and ranges, at a single revision.
-     *
-     * @throws KvException when the revision of a range to be evaluated is COMPACTED or a FUTURE_REVISION
-     */
+    @Override
     public TxnResponse readTxn(TxnRequest request) throws KvException {
         return atRevision(
                 0,
@@ -358,12 +303,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
                         request, state, accounting, meter, leases, view, current, ResponseRetention.KEEP_ALL));
     }
 
-    /**
-     * As {@link #readTxn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
-     *
-     * @param endSlice see {@link #range(RangeRequest, long, ResponseReservation, Runnable)}
-     * @throws KvException also RESPONSE_TOO_LARGE
-     */
+    @Override
     public StoreResponse readTxn(TxnRequest request, long keptBytesMax, ResponseReservation memory, Runnable endSlice)
             throws KvException {
         return atRevision(
@@ -382,52 +322,38 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
                                 retention))));
     }
 
-    /**
-     * Runs a function on the keys at the current revision. It keeps a transaction of the backend open, so it must end
-     * within a fraction of a second, and must not use the store otherwise.
-     */
+    @Override
     public <T> T readKeys(Function<KeyReader, T> function) throws KvException {
         return readKeys(0, function);
     }
 
-    /**
-     * As {@link #readKeys(Function)}, at the given revision.
-     *
-     * @throws KvException COMPACTED or FUTURE_REVISION
-     */
+    @Override
     public <T> T readKeys(long revision, Function<KeyReader, T> function) throws KvException {
         return atRevision(
                 revision, (view, main, current) -> function.apply(new KeyReader(view, main, state.compacted())));
     }
 
-    /**
-     * Runs a {@link SpaceScan} at the current revision, and returns that revision.
-     *
-     * @throws KvException COMPACTED if a compaction came in between
-     */
+    @Override
     public long scanSpace(KeyRange range, SpaceScan.Visitor visitor) throws KvException {
         return new SpaceScan(state, range, visitor).run();
     }
 
-    /** The keys that were put or deleted lately. */
+    @Override
     public KeySampler sampledWrites() {
         return accounting.writes();
     }
 
-    /** The first keys of the ranges that were read lately. */
+    @Override
     public KeySampler sampledReads() {
         return accounting.reads();
     }
 
+    @Override
     public PrefixQuotas quotas() {
         return accounting.quotas();
     }
 
-    /**
-     * Sets or deletes the quota of a prefix. Apply loop only.
-     *
-     * @throws KvException QUOTA_EXCEEDED if there would be too many
-     */
+    @Override
     public QuotaUsage setQuota(PrefixQuota quota) throws KvException {
         return accounting.quotas().set(quota, this);
     }
@@ -489,28 +415,19 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return history.hold(revision, holder);
     }
 
-    /**
-     * Writes a new version of a key.
-     *
-     * @throws KvException LEASE_NOT_FOUND, QUOTA_EXCEEDED, or KEY_NOT_FOUND for {@code ignore_value} and
-     *     {@code ignore_lease}
-     */
+    @Override
     public PutResponse put(PutRequest request) throws KvException {
         return put(request, ResponseRetention.KEEP_ALL);
     }
 
-    /**
-     * As {@link #put(PutRequest)}, but a previous key-value of more than {@code keptBytesMax} bytes stays in the store.
-     *
-     * @throws KvException also RESPONSE_TOO_LARGE if the key was written, but there is no memory for the response
-     */
+    @Override
     public StoreResponse put(PutRequest request, long keptBytesMax) throws KvException {
         return request.getPrevKv()
                 ? retentionFactory.write(keptBytesMax, retention -> retention.complete(put(request, retention)))
                 : StoreResponse.of(put(request));
     }
 
-    /** As {@link #put}, if the response is not needed: it contains no key-value. */
+    @Override
     public PutResponse putWithoutResponse(PutRequest request) throws KvException {
         return put(request, ResponseRetention.DISCARD);
     }
@@ -531,22 +448,17 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         }
     }
 
-    /** Deletes all keys of the range in one revision. If there are none, no revision is created. */
+    @Override
     public DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
         return deleteRange(request, ResponseRetention.KEEP_ALL);
     }
 
-    /** As {@link #deleteRange}, if the response is not needed: it contains no key-values. */
+    @Override
     public DeleteRangeResponse deleteRangeWithoutResponse(DeleteRangeRequest request) {
         return deleteRange(request, ResponseRetention.DISCARD);
     }
 
-    /**
-     * As {@link #deleteRange(DeleteRangeRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in
-     * memory.
-     *
-     * @throws KvException RESPONSE_TOO_LARGE if the keys were deleted, but there is no memory for the response
-     */
+    @Override
     public StoreResponse deleteRange(DeleteRangeRequest request, long keptBytesMax) throws KvException {
         return retentionFactory.write(keptBytesMax, retention -> retention.complete(deleteRange(request, retention)));
     }
@@ -563,29 +475,17 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         }
     }
 
-    /**
-     * Evaluates the compares, then executes the operations of one branch. All writes share one revision.
-     *
-     * @throws KvException for the first put or range of the branch that is refused
-     */
+    @Override
     public TxnResponse txn(TxnRequest request) throws KvException {
         return txn(request, ResponseRetention.KEEP_ALL);
     }
 
-    /**
-     * As {@link #txn}, if the response is not needed: it contains no key-values, and ranges are checked but not
-     * evaluated.
-     */
+    @Override
     public TxnResponse txnWithoutResponse(TxnRequest request) throws KvException {
         return txn(request, ResponseRetention.DISCARD);
     }
 
-    /**
-     * As {@link #txn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory.
-     *
-     * @throws KvException also RESPONSE_TOO_LARGE if the transaction was executed, but there is no memory for the
-     *     response
-     */
+    @Override
     public StoreResponse txn(TxnRequest request, long keptBytesMax) throws KvException {
         return retentionFactory.write(keptBytesMax, retention -> retention.complete(txn(request, retention)));
     }
@@ -599,11 +499,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         }
     }
 
-    /**
-     * Deletes those of the given keys that exist, in key order and in one revision. Used when a lease is revoked.
-     *
-     * @return the number of keys deleted; 0 means that no revision was created
-     */
+    @Override
     public int deleteKeys(Collection<ByteString> keys) {
         beginWrite();
         try (WriteScope scope =
@@ -618,13 +514,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         }
     }
 
-    /**
-     * Makes revisions that are superseded at {@code revision} unreadable immediately, and schedules their removal in
-     * the background.
-     *
-     * @param whenRemoved runs on the flusher's thread after they are removed from the backend; must not block
-     * @throws KvException COMPACTED or FUTURE_REVISION
-     */
+    @Override
     public void scheduleCompaction(long revision, @Nullable Runnable whenRemoved) throws KvException {
         beginWrite();
         long started = System.nanoTime();
@@ -642,13 +532,13 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         meter.onCompactionScheduled(System.nanoTime() - started);
     }
 
-    /** Records the cluster configuration after the current entry, in etcd's JSON form. */
+    @Override
     public void confState(ByteString json) {
         beginWrite();
         tables.put(Table.META, Layout.META_CONF_STATE, json);
     }
 
-    /** Closes the current log entry: all writes since the previous call belong to it. The index must not decrease. */
+    @Override
     public void applied(long index, long term) {
         state.checkWritable();
         if (index < appliedIndex) {
@@ -660,20 +550,17 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         state.overlay().endEntry(new OverlayGeneration.Applied(index, term, state.keys(), state.hash(), lineage));
     }
 
-    /**
-     * A hash of the {@linkplain ContentHash content} and of the current and the compacted revision, in constant time.
-     * Members that have applied the same entries have the same hash. Apply loop only.
-     */
+    @Override
     public long stateHash() {
         return Checksums.mix(Checksums.mix(state.hash(), state.current()), Math.max(0, state.compacted()));
     }
 
-    /** The member's note on the terms of the applied entries. It outlasts {@link #replace}. Apply loop only. */
+    @Override
     public ByteString lineage() {
         return lineage;
     }
 
-    /** Replaces that note. It becomes durable with the next entry, and is no part of any image. Apply loop only. */
+    @Override
     public void setLineage(ByteString note) {
         lineage = note;
     }
@@ -704,17 +591,12 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         tables.forEach(table, consumer);
     }
 
-    /**
-     * The hash at a revision (0 means the current one), computed as etcd does. Flushes first. The time it takes is
-     * proportional to the size of the store.
-     *
-     * @throws KvException COMPACTED or FUTURE_REVISION
-     */
+    @Override
     public HashKv hashKv(long revision) throws KvException {
         return hashKv(revision, false);
     }
 
-    /** As {@link #hashKv(long)}, for checks between members. It {@linkplain #toleratingDamage tolerates damage}. */
+    @Override
     public HashKv hashKvForCheck(long revision) throws KvException {
         return hashKv(revision, true);
     }
@@ -744,7 +626,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         }
     }
 
-    /** The hashes that the latest compactions stored, oldest first. Thread-safe and fast. */
+    @Override
     public List<HashKv> compactionHashes() {
         long current = state.current();
         return hashes.all().stream()
@@ -752,10 +634,7 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
                 .toList();
     }
 
-    /**
-     * The hash of the whole store, computed as etcd's {@code Maintenance.Hash} does. Flushes first. The time it takes
-     * is proportional to the size of the store.
-     */
+    @Override
     public int hash() {
         long started = System.nanoTime();
         int hash = EtcdView.hash(this::export);
@@ -763,16 +642,12 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return hash;
     }
 
-    /** The number of live keys at the current revision. */
+    @Override
     public long keys() {
         return state.keys();
     }
 
-    /**
-     * The size that counts against the quota, in bytes: the pages in use after the last flush, the changes that
-     * are not flushed yet, and {@link #savedBytes}. Values count with their full length, as they do in a snapshot.
-     * The {@link #overheadBytes} do not count, because etcd's data must fit under the same quota.
-     */
+    @Override
     public long sizeInUse() {
         state.checkOpen();
         return Math.max(0, state.backend().sizeInUse(Layout.DATA_TABLES) - state.paddingBytes())
@@ -780,46 +655,38 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
                 + state.overlay().view().bytes();
     }
 
-    /** The size that the file would have without compression and overhead, and with the unflushed changes. */
+    @Override
     public long totalSize() {
         return sizes().totalBytes();
     }
 
-    /** {@link #totalSize} and {@link #sizeInUse} of one moment. As in etcd, the first is never below the second. */
+    @Override
     public StoreSizes sizes() {
         long inUse = sizeInUse();
         return new StoreSizes(Math.max(fileBytesWithoutOverhead() + savedBytes(), inUse), inUse);
     }
 
-    /**
-     * What counts against the quota: {@link #sizeInUse} without the tombstones of the compacted revision. Only a later
-     * revision can free them, so a store that they fill must still accept writes.
-     */
+    @Override
     public long chargedBytes() {
         return Math.max(0, sizeInUse() - compactor.keptTombstoneBytes());
     }
 
-    /** What the backend's file has and etcd's does not: the key index, and the padding of long records. Thread-safe. */
+    @Override
     public long overheadBytes() {
         return state.backend().sizeInUse(Layout.INDEX_TABLES) + state.paddingBytes();
     }
 
-    /** The size of the backend's file, with its free pages and without the {@link #overheadBytes}. Thread-safe. */
+    @Override
     public long fileBytesWithoutOverhead() {
         return sizeOnDisk() - overheadBytes();
     }
 
-    /** Whether history is compacted but not yet removed. Thread-safe. */
+    @Override
     public boolean isCompacting() {
         return compactor.finished() < state.compacted();
     }
 
-    /**
-     * Frees room that the background work would free later, until no bytes are missing. Gives up the readers that
-     * prevent this, as far as their {@link HistoryHolder} permits. Called on the apply loop between two entries.
-     *
-     * @return false if bytes are still missing
-     */
+    @Override
     public boolean reclaim(LongSupplier missingBytes) {
         // Nothing can be freed, so the caller need not wait for the flusher. A flush may lower both figures meanwhile,
         // which is why the overlay is read first.
@@ -839,129 +706,100 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         return true;
     }
 
-    /** Whether a compaction waits for a reader that needs what it would remove. Thread-safe. */
+    @Override
     public boolean compactionWaitsForReader() {
         return compactor.waitsForReader();
     }
 
-    /** Gives up the readers of this kind that delay a compaction, and returns their number. Thread-safe. */
+    @Override
     public int dropReaders(HistoryHolder holder) {
         return pins.breakPinsOf(holder, state.compacted());
     }
 
-    /** The number of responses and watchers that were given up for room. Thread-safe. */
+    @Override
     public long droppedReaders() {
         return pins.droppedClients();
     }
 
-    /** Whether a caller waits for the end of a compaction. Thread-safe. */
+    @Override
     public boolean isCompactionAwaited() {
         return compactor.isAwaited();
     }
 
-    /** By how many bytes compression shortens the stored values. Thread-safe. */
+    @Override
     public long savedBytes() {
         return state.savedBytes();
     }
 
-    /** The size of the free pages in the backend's file, in bytes. */
+    @Override
     public long freeBytes() {
         return sizeOnDisk() - state.backend().sizeInUse();
     }
 
-    /** The size of the backend's file in bytes. */
+    @Override
     public long sizeOnDisk() {
         state.checkOpen();
         return state.backend().sizeOnDisk();
     }
 
-    /**
-     * Compresses all values again, and copies the backend without its free pages. Requests are served meanwhile. The
-     * flusher waits for the copy, so applied changes accumulate in memory, up to the overlay's limit.
-     */
+    @Override
     public void defragment() {
         flusher.defragment(true);
     }
 
-    /** As {@link #defragment}, but compresses nothing again. So the file stops growing at once. */
+    @Override
     public void reclaimFreePages() {
         flusher.defragment(false);
     }
 
-    /**
-     * Passes the whole content to the visitor in the form of etcd's buckets. Buckets and pairs come in byte order, and
-     * keys of the bucket {@code key} have etcd's format. Flushes first, then reads one snapshot.
-     */
+    @Override
     public void export(BucketVisitor visitor) {
         try (StoreFlusher.FlushedView flushed = flusher.flushAndOpen()) {
             EtcdView.visit(flushed.view(), visitor);
         }
     }
 
-    /** See {@link StoreFailure#takeTolerated}. Thread-safe. */
+    @Override
     public @Nullable RuntimeException takeToleratedFailure() {
         return state.failure().takeTolerated();
     }
 
-    /** Begins a check of all stored records, which goes on while the store is used. */
+    @Override
     public StoreScrub scrub() {
         return new StoreScrub(state);
     }
 
-    /**
-     * An image of the whole store at this moment, to be read in pieces. Flushes first. Close it: compaction waits for
-     * it.
-     */
+    @Override
     public StoreImage image() {
         return flusher.image(pins, HistoryHolder.SNAPSHOT);
     }
 
-    /** Like {@link #image}, but {@link #dropReaders} ends it. */
+    @Override
     public StoreImage imageForBackup() {
         return flusher.image(pins, HistoryHolder.BACKUP);
     }
 
-    /**
-     * Follows the revisions written after the given one, see {@link RevisionTail}. Close it: compaction waits for it.
-     *
-     * @return null if some of the rows after the revision may have been compacted, or if the store has not reached the
-     *     revision
-     */
+    @Override
     public @Nullable RevisionTail tail(long after) {
         return flusher.tail(pins, after);
     }
 
-    /**
-     * Runs reads that no client has asked for, such as those of a backup. Damage that they find is thrown, but does not
-     * make the store fail: it has hurt nobody yet, and the member may be needed for a quorum. They may take an image,
-     * but must not write or flush.
-     */
+    @Override
     public <T, E extends Exception> T toleratingDamage(StoreFailure.Reading<T, E> reading) throws E {
         return state.failure().tolerating(reading);
     }
 
-    /** The recent changes of users, roles and quotas, which no revision shows. Thread-safe. */
+    @Override
     public SettingsHistory settings() {
         return settings;
     }
 
-    /** The recent changes of leases, alarms and the cluster's version, which no revision shows. Thread-safe. */
+    @Override
     public TableJournal journal() {
         return journal;
     }
 
-    /**
-     * Replaces the content with a store that was built separately and has applied more of the log. Called on the apply
-     * loop between two entries. Afterwards the caller must reload what it caches of the small tables, leases first, and
-     * call {@link #setLeases} again.
-     *
-     * <p>Reads in progress finish in the old store; later reads use the new one. Open images become unusable. The new
-     * store completes compactions that are still pending.
-     *
-     * @return closes the old store and waits for its readers; close it on a thread that may block
-     * @throws IllegalArgumentException when the other store is not newer than this one
-     * @throws StoreFailedException when the files cannot be exchanged
-     */
+    @Override
     public Retired replace(StoreReplacement newer) {
         state.checkWritable();
         if (state.overlay().isEntryOwner()) {
@@ -988,12 +826,12 @@ public final class MvccStore implements RevisionLog, Tables, AutoCloseable {
         flusher.close();
     }
 
-    /** The memory that all responses of this member share. */
+    @Override
     public MemoryAccount responseMemory() {
         return memory.account(MemoryUse.RESPONSES);
     }
 
-    /** The memory plan of the member that this store belongs to. */
+    @Override
     public MemoryPlan memory() {
         return memory;
     }

@@ -1,6 +1,7 @@
 /**
  * The entry point of the store. It connects the other packages and holds no data of its own. Read
- * {@link dev.cairn.mvcc.store.MvccStore}, which documents threads, log entries and errors.
+ * {@link dev.cairn.mvcc.store.MvccStore}, which names the views for each role and the errors. The views document the
+ * methods.
  *
  * <p><b>Writes.</b> The apply loop opens a {@code WriteScope}. It looks up the newest version of the key, adds the new
  * version to the active generation of the overlay and publishes the revision. Within about 500 ms, the flusher freezes
@@ -16,7 +17,7 @@
  * reads and writes. It attaches the keys to their leases and counts them.
  *
  * <p><b>Replacement.</b> A {@code StoreLoader} writes a complete store received from elsewhere to a separate location.
- * {@code MvccStore.replace} then puts it in place of the current one.
+ * {@code StoreWrites.replace} then puts it in place of the current one.
  *
  * <p><b>Threads.</b> Only the apply loop writes. Any thread may read.
  */

@@ -23,7 +23,7 @@ import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.mvcc.StoreSizes;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdVersion;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.Diagnosis;
@@ -87,7 +87,7 @@ final class AdminExtension implements Extension {
         stateMachine = core.stateMachine();
         published = core.published();
         Access access = core.accessControl().access();
-        MvccStore store = stateMachine.store();
+        SharedStore store = stateMachine.store();
 
         recentAudit = resources.files.audit.recent();
         pages = resources.threads.owner.newPool("etcd-browse", 1, QUEUED_READS_MAX);

@@ -12,7 +12,7 @@ import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
@@ -26,7 +26,7 @@ final class BackupExtension implements Extension {
         ServerConfig config = resources.config;
         DirectoryGuard directories = resources.peers.directories();
         RecoveredState state = resources.state();
-        MvccStore store = state.store();
+        SharedStore store = state.store();
         boolean upgraded = resources.files.hadStore && directories.founding() == 0 && store.currentRevision() > 1;
         long quota = config.quotaBackendBytes() < 0 ? BackendQuota.DEFAULT_BYTES : config.quotaBackendBytes();
         timelines = Objects.requireNonNull(resources.files.timelines);

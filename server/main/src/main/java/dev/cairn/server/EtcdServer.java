@@ -25,7 +25,7 @@ import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.memory.MemoryPlan;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.storage.scrub.LastRun;
 import dev.cairn.storage.scrub.Scrub;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -272,7 +272,7 @@ public final class EtcdServer implements AutoCloseable {
         return stateMachine.alarms();
     }
 
-    public MvccStore store() {
+    public SharedStore store() {
         return stateMachine.store();
     }
 

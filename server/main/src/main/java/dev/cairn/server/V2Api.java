@@ -12,7 +12,7 @@ import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.rpc.AuditInterceptor;
 import dev.cairn.rpc.Caller;
 import dev.cairn.rpc.concurrency.LocalCalls;
@@ -50,7 +50,7 @@ final class V2Api implements Extension {
     private static final KeyRange EXPIRING = new KeyRange(Layout.expiringBegin(), Layout.expiringEnd());
 
     private final MemberStatus status;
-    private final MvccStore keys;
+    private final StoreReads keys;
     private final Executor readers;
     private final AuditLog audit;
     private final LocalCalls.Services services;

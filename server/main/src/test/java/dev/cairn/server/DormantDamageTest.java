@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.admin.accounting.UsageReport;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.mvcc.DamagedStoreException;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -63,7 +63,7 @@ class DormantDamageTest {
     }
 
     private static void run(Job job, RunningMember member) {
-        MvccStore store = member.server().store();
+        SharedStore store = member.server().store();
 
         switch (job) {
             case HASH_CHECK ->

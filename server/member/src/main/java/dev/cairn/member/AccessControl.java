@@ -17,7 +17,7 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.apply.AuthApplier;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KeyRange;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreWrites;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +103,7 @@ public final class AccessControl {
         return users.snapshot().revision();
     }
 
-    AuthApplier applier(MvccStore store) {
+    AuthApplier applier(StoreWrites store) {
         // The apply loop cannot wait until keys are attached to their leases, so it attaches them first: every member
         // must decide alike on this entry and on those after it.
         return new AuthApplier(users, authorizer(lessor, store::attachAll), tokens, store::currentRevision);

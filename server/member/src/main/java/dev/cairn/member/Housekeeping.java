@@ -22,7 +22,7 @@ import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.version.VersionMonitor;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import java.time.Duration;
@@ -44,7 +44,7 @@ public final class Housekeeping implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
 
     private final ServerConfig config;
-    private final MvccStore store;
+    private final SharedStore store;
     private final Proposer proposer;
     private final Runnable wake;
     private final VersionMonitor versions;

@@ -14,7 +14,7 @@ import dev.cairn.member.lease.LeaseRole;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.memory.MemoryUse;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreWrites;
 import java.util.concurrent.TimeUnit;
 
 /** The leases of a member: their table, their expiry while it leads, and their renewal. The parts are thread-safe. */
@@ -27,7 +27,7 @@ public final class Leases {
     /** Loads the leases of the store. */
     Leases(
             ServerConfig config,
-            MvccStore store,
+            StoreWrites store,
             AuthStore users,
             Replication replication,
             MemberMeter meter,

@@ -17,7 +17,7 @@ import dev.cairn.member.membership.ChangeListener;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.NanoClock;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;
@@ -41,7 +41,7 @@ public final class LogReplay {
      *
      * @param dropsV2Keys see {@link Applier}
      */
-    public static void apply(MvccStore store, List<Entry> entries, boolean dropsV2Keys) throws IOException {
+    public static void apply(StoreWrites store, List<Entry> entries, boolean dropsV2Keys) throws IOException {
         ApplyLoop loop = new ApplyLoop(
                 applier(store, dropsV2Keys),
                 new AtomicLong(store.appliedState().index()),
@@ -54,7 +54,7 @@ public final class LogReplay {
         loop.doWork(NanoClock.SYSTEM.nanos());
     }
 
-    private static Applier applier(MvccStore store, boolean dropsV2Keys) {
+    private static Applier applier(StoreWrites store, boolean dropsV2Keys) {
         // The settings of the member are unknown. They count only for entries that do not name their own.
         Lessor lessor =
                 new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, NanoClock.SYSTEM.nanos());

@@ -9,7 +9,7 @@ import dev.cairn.member.snapshot.ReceivedStores;
 import dev.cairn.member.snapshot.SnapshotDuty;
 import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
@@ -31,7 +31,7 @@ final class SnapshotInstaller {
 
     /** The components to restore from the new store. */
     record Parts(
-            MvccStore store,
+            StoreWrites store,
             Lessor lessor,
             AuthStore users,
             Alarms alarms,

@@ -18,7 +18,8 @@ import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.snapshot.ReceivedStores;
 import dev.cairn.member.snapshot.SnapshotDuty;
 import dev.cairn.member.thread.Duty;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
+import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.Snapshot;
@@ -32,7 +33,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * that it returns are thread-safe unless they say otherwise.
  */
 public final class StateMachine {
-    private final MvccStore store;
+    private final StoreWrites store;
     private final Alarms alarms;
     private final BackendQuota quota;
     private final List<Duty> spaceLimits;
@@ -170,7 +171,7 @@ public final class StateMachine {
         };
     }
 
-    public MvccStore store() {
+    public SharedStore store() {
         return store;
     }
 

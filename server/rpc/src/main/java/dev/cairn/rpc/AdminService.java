@@ -15,7 +15,7 @@ import dev.cairn.member.api.Proposer;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.AuditTailRequest;
@@ -57,10 +57,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private static final int TEXT_BYTES_MAX = 256;
 
     /** The member that serves. */
-    public record Local(long id, String name, MvccStore store, MemberStatus status, Proposer proposer, Access access) {}
+    public record Local(
+            long id, String name, SharedStore store, MemberStatus status, Proposer proposer, Access access) {}
 
     private final Local member;
-    private final MvccStore store;
+    private final SharedStore store;
     private final MemberReports reports;
     private final RecentAudit audit;
     private final Timeline timeline;

@@ -11,7 +11,7 @@ import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
@@ -38,7 +38,7 @@ final class KvReads {
      */
     private static final long KEPT_BYTES_MAX = 32 << 10;
 
-    private final MvccStore store;
+    private final StoreReads store;
     private final ReadGate gate;
     private final Access access;
     private final ResponseHeaders headers;
@@ -47,7 +47,7 @@ final class KvReads {
     private final long requestBytesMax;
 
     KvReads(
-            MvccStore store,
+            StoreReads store,
             ReadGate gate,
             Access access,
             ResponseHeaders headers,
@@ -159,7 +159,7 @@ final class KvReads {
         public final void complete(AuthInfo who) {
             Calls.run(call, () -> {
                 if (isShort()) {
-                    attempts.run(memory -> read(who, memory, MvccStore.UNSLICED), this::authorize);
+                    attempts.run(memory -> read(who, memory, StoreReads.UNSLICED), this::authorize);
                 } else {
                     Executor turn = readers.of(caller.connection());
                     attempts.runOn(turn, memory -> read(who, memory, readers::endSlice), this::authorize);

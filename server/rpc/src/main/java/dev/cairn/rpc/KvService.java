@@ -7,7 +7,7 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.api.WriteAdmission;
 import dev.cairn.member.thread.FairReads;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.TxnOps;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
@@ -42,7 +42,7 @@ public final class KvService {
      * @param checkers checks transactions with very many operations
      */
     public KvService(
-            MvccStore store,
+            StoreReads store,
             Proposer proposer,
             ReadGate gate,
             WriteAdmission admission,

@@ -15,7 +15,7 @@ import dev.cairn.member.version.Downgrades;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreSizes;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.EtcdVersion;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(MaintenanceService.class);
 
-    private final MvccStore store;
+    private final SharedStore store;
     private final Defragmentation defragmentation;
     private final Proposer proposer;
     private final MemberStatus status;
@@ -74,7 +74,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     /** @param fullScans runs long tasks */
     public MaintenanceService(
-            MvccStore store,
+            SharedStore store,
             Proposer proposer,
             MemberStatus status,
             Alarms alarms,

@@ -5,7 +5,7 @@ import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.KeyReader;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.proto.cairnpb.BrowseRequest;
 import dev.cairn.proto.cairnpb.HistoryResponse;
 import dev.cairn.proto.cairnpb.KeyEntry;
@@ -37,7 +37,7 @@ public final class KeyExplorer {
     }
 
     /** One page of the keys and folders directly below a prefix. */
-    public static KeysResponse browse(MvccStore store, BrowseRequest request) throws KvException {
+    public static KeysResponse browse(StoreReads store, BrowseRequest request) throws KvException {
         return store.readKeys(reader -> new KeyExplorer(reader).browse(request));
     }
 
@@ -45,14 +45,14 @@ public final class KeyExplorer {
      * One page of the live, leased or deleted keys that contain a text. A page has a time limit, so it may be empty
      * although later pages have matches.
      */
-    public static KeysResponse search(MvccStore store, SearchRequest request) throws KvException {
+    public static KeysResponse search(StoreReads store, SearchRequest request) throws KvException {
         return store.readKeys(reader -> request.getAmong() == SearchRequest.Among.DELETED
                 ? new KeyExplorer(reader).searchDeleted(request)
                 : new KeyExplorer(reader).search(request));
     }
 
     /** The newest versions of a key, without their values. The key may have been deleted. */
-    public static HistoryResponse history(MvccStore store, ByteString key) throws KvException {
+    public static HistoryResponse history(StoreReads store, ByteString key) throws KvException {
         return store.readKeys(reader -> history(reader, key));
     }
 

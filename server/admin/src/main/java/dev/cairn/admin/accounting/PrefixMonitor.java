@@ -6,7 +6,7 @@ import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.backend.BackendException;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.QuotaUsage;
@@ -36,7 +36,7 @@ public final class PrefixMonitor implements Runnable {
     /** Scans take at most {@code 1 / SCAN_SHARE} of one core. */
     private static final int SCAN_SHARE = 50;
 
-    private final MvccStore store;
+    private final SharedStore store;
     private final List<ByteString> named;
     private final BooleanSupplier authenticating;
     private final PrefixMetrics metrics;
@@ -51,7 +51,7 @@ public final class PrefixMonitor implements Runnable {
     private volatile long nextScanNanos = System.nanoTime();
 
     public PrefixMonitor(
-            MvccStore store,
+            SharedStore store,
             List<String> named,
             BooleanSupplier authenticating,
             PrefixMetrics metrics,

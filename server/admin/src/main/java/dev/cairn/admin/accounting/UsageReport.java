@@ -5,7 +5,7 @@ import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.accounting.SpaceScan;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.proto.cairnpb.UsageResponse;
@@ -53,7 +53,7 @@ public final class UsageReport implements SpaceScan.Visitor {
      * @throws KvException COMPACTED if a compaction interrupts each of the attempts
      * @throws CancellationException after the caller has given up
      */
-    public static UsageResponse of(MvccStore store, UsageRequest request, BooleanSupplier cancelled)
+    public static UsageResponse of(SharedStore store, UsageRequest request, BooleanSupplier cancelled)
             throws KvException {
         String separator = request.getSeparator().isEmpty() ? "/" : KeyText.raw(request.getSeparator());
         UsageReport report = count(
@@ -69,8 +69,8 @@ public final class UsageReport implements SpaceScan.Visitor {
         return report.response.build();
     }
 
-    /** As {@link #of(MvccStore, UsageRequest, BooleanSupplier)}, but empty if that takes more than a few steps. */
-    public static Optional<UsageResponse> ifSmall(MvccStore store, UsageRequest request) throws KvException {
+    /** As {@link #of(SharedStore, UsageRequest, BooleanSupplier)}, but empty if that takes more than a few steps. */
+    public static Optional<UsageResponse> ifSmall(SharedStore store, UsageRequest request) throws KvException {
         int[] steps = {0};
         try {
             return Optional.of(of(store, request, () -> ++steps[0] > SMALL_STEPS_MAX));
@@ -80,12 +80,12 @@ public final class UsageReport implements SpaceScan.Visitor {
     }
 
     /** The total of a prefix, without groups. */
-    static UsageResponse total(MvccStore store, ByteString prefix, BooleanSupplier cancelled) throws KvException {
+    static UsageResponse total(SharedStore store, ByteString prefix, BooleanSupplier cancelled) throws KvException {
         return count(store, prefix, key -> List.of(), cancelled).response.build();
     }
 
     private static UsageReport count(
-            MvccStore store,
+            SharedStore store,
             ByteString prefix,
             Function<ByteString, List<ByteString>> grouping,
             BooleanSupplier cancelled)
@@ -106,7 +106,7 @@ public final class UsageReport implements SpaceScan.Visitor {
         }
     }
 
-    private void addRates(MvccStore store, ByteString prefix) {
+    private void addRates(SharedStore store, ByteString prefix) {
         Duration window = store.sampledWrites().forEach((key, count) -> {
             if (key.startsWith(prefix)) {
                 add(key, group -> group.setWrites(group.getWrites() + count));

@@ -5,7 +5,7 @@ import dev.cairn.admin.accounting.UsageReport;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.thread.SharedResult;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.UsageRequest;
 import dev.cairn.proto.cairnpb.UsageResponse;
@@ -24,12 +24,12 @@ public final class LargestPrefixes {
     private static final Duration PAUSE_MIN = Duration.ofSeconds(2);
     private static final Duration WAIT = Duration.ofSeconds(1);
 
-    private final MvccStore store;
+    private final SharedStore store;
     private final ExecutorService scans;
     private final SharedResult<UsageResponse> counts;
     private volatile UsageResponse last = UsageResponse.getDefaultInstance();
 
-    public LargestPrefixes(MvccStore store, ExecutorService scans) {
+    public LargestPrefixes(SharedStore store, ExecutorService scans) {
         this.store = store;
         this.scans = scans;
         counts = new SharedResult<>(

@@ -14,7 +14,7 @@ import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.thread.Watchdog;
 import dev.cairn.mvcc.HashKv;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.cairnpb.MemberData;
 import dev.cairn.proto.cairnpb.MemberReport;
 import dev.cairn.proto.cairnpb.PeerLink;
@@ -65,7 +65,7 @@ public final class SelfObserver {
     private final Alarms alarms;
     private final Future<?> published;
     private final MemberStatus status;
-    private final MvccStore store;
+    private final SharedStore store;
     private final Metrics metrics;
     private final boolean compactsItself;
     private final Supplier<Watchdog.@Nullable Stall> stall;

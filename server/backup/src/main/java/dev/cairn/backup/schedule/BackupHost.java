@@ -6,7 +6,7 @@ import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.NanoClock;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.storage.directory.Link;
 import java.time.Clock;
 import java.util.concurrent.ExecutorService;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BackupHost(
         MemberIdentity identity,
-        MvccStore store,
+        SharedStore store,
         MemberStatus status,
         ReadGate reads,
         MemberReports reports,

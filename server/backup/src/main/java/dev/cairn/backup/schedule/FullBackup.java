@@ -3,7 +3,7 @@ package dev.cairn.backup.schedule;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.files.Directories;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.storage.snapshot.DatabaseExport;
 import dev.cairn.storage.snapshot.DatabaseFile;
 import java.io.IOException;
@@ -75,7 +75,7 @@ final class FullBackup {
     }
 
     private static DatabaseExport.Written write(BackupHost host, Path part, Writing writing) throws IOException {
-        MvccStore store = host.store();
+        SharedStore store = host.store();
         try {
             return store.toleratingDamage(
                     () -> DatabaseExport.writeBackup(store, host.founding().getAsLong(), part, writing));

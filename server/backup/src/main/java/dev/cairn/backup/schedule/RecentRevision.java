@@ -1,17 +1,17 @@
 package dev.cairn.backup.schedule;
 
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreReads;
 import java.time.Duration;
 
 /** Remembers the revision that the store had between one and two periods ago. One thread updates; any reads. */
 final class RecentRevision {
-    private final MvccStore store;
+    private final StoreReads store;
     private final Duration period;
     private long sampledNanos;
     private long newer;
     private volatile long older;
 
-    RecentRevision(MvccStore store, Duration period, long nowNanos) {
+    RecentRevision(StoreReads store, Duration period, long nowNanos) {
         this.store = store;
         this.period = period;
         sampledNanos = nowNanos;

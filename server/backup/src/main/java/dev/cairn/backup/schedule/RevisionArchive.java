@@ -7,7 +7,7 @@ import dev.cairn.backup.archive.Gap;
 import dev.cairn.backup.archive.Position;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.mvcc.snapshot.RevisionTail;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ final class RevisionArchive {
     }
 
     private final BackupHost host;
-    private final MvccStore store;
+    private final SharedStore store;
     private final LocalBackups local;
     private final Supplier<@Nullable Timeline> writing;
     private final LongSupplier recentRevision;

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.Position;
 import dev.cairn.mvcc.AppliedState;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.cairnpb.BackupHistory;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class Timelines {
     private static final int TIMELINES_MAX = 256;
 
-    private final MvccStore store;
+    private final SharedStore store;
     private final LongSupplier random;
 
     /** Its monitor is taken before that of {@link #byTerm}. */
@@ -62,7 +62,7 @@ public final class Timelines {
      * @param log the directory of the log
      * @param applied the last entry in the store
      */
-    public Timelines(Path log, long directoryId, MvccStore store, AppliedState applied, LongSupplier random) {
+    public Timelines(Path log, long directoryId, SharedStore store, AppliedState applied, LongSupplier random) {
         this.store = store;
         this.random = random;
         this.file = new TimelineFile(log, directoryId);

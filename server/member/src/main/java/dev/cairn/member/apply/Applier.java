@@ -18,7 +18,7 @@ import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.StoreResponse;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.PrefixQuota;
@@ -69,7 +69,7 @@ public final class Applier {
      */
     private static final int NESTING_MAX = 1000;
 
-    private final MvccStore store;
+    private final StoreWrites store;
     private final Lessor lessor;
     private final ClusterChanges cluster;
     private final Alarms alarms;
@@ -92,7 +92,7 @@ public final class Applier {
      * @param dropsV2Keys whether a key that etcd 3.5 writes to its v2 store is left out; otherwise its entry throws
      */
     public Applier(
-            MvccStore store,
+            StoreWrites store,
             Lessor lessor,
             ClusterChanges cluster,
             Alarms alarms,

@@ -1,6 +1,6 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequestOrBuilder;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -50,7 +50,7 @@ public final class BackendQuota {
     private volatile boolean fileTooLarge;
 
     /** @param flagBytes the value of the flag: 0 for the default, negative for no limit */
-    public BackendQuota(long flagBytes, MvccStore store) {
+    public BackendQuota(long flagBytes, StoreWrites store) {
         this(
                 flagBytes,
                 store::chargedBytes,

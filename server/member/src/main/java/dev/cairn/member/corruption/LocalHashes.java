@@ -2,7 +2,7 @@ package dev.cairn.member.corruption;
 
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreExports;
 import java.util.List;
 
 /** The hashes of this member's store. Thread-safe; slow. */
@@ -18,7 +18,7 @@ public interface LocalHashes {
     /** The hashes stored by the last compactions, in any order. */
     List<HashKv> compareCompactionHashes();
 
-    static LocalHashes of(MvccStore store) {
+    static LocalHashes of(StoreExports store) {
         return new LocalHashes() {
             @Override
             public HashKv at(long revision) throws KvException {

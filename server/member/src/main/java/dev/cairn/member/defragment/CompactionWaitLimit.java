@@ -3,7 +3,7 @@ package dev.cairn.member.defragment;
 import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.HistoryHolder;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreSpace;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
  * whose {@link HistoryHolder} does not permit that. A duty of the flushing thread.
  */
 public final class CompactionWaitLimit implements Duty {
-    private final MvccStore store;
+    private final StoreSpace store;
     private final BackendQuota quota;
     private final BooleanSupplier refusesWrites;
     private boolean waiting;
@@ -19,7 +19,7 @@ public final class CompactionWaitLimit implements Duty {
     private long bytesBefore;
 
     /** @param refusesWrites whether the NOSPACE alarm is raised */
-    public CompactionWaitLimit(MvccStore store, BackendQuota quota, BooleanSupplier refusesWrites) {
+    public CompactionWaitLimit(StoreSpace store, BackendQuota quota, BooleanSupplier refusesWrites) {
         this.store = store;
         this.quota = quota;
         this.refusesWrites = refusesWrites;

@@ -1,6 +1,6 @@
 package dev.cairn.member.defragment;
 
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreSpace;
 import dev.cairn.telemetry.logging.HumanBytes;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -11,9 +11,9 @@ import org.slf4j.spi.LoggingEventBuilder;
 public final class Defragmentation {
     private static final Logger LOG = LoggerFactory.getLogger(Defragmentation.class);
 
-    private final MvccStore store;
+    private final StoreSpace store;
 
-    public Defragmentation(MvccStore store) {
+    public Defragmentation(StoreSpace store) {
         this.store = store;
     }
 

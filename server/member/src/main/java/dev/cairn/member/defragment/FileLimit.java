@@ -4,7 +4,7 @@ import dev.cairn.incident.Incident;
 import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreSpace;
 import dev.cairn.threads.ThreadOwner;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -27,7 +27,7 @@ public final class FileLimit implements Duty {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int SLACK_SHARE = 8;
 
-    private final MvccStore store;
+    private final StoreSpace store;
     private final BackendQuota quota;
     private final long slackBytes;
     private final Executor executor;
@@ -38,7 +38,7 @@ public final class FileLimit implements Duty {
     private volatile long retryNanos;
 
     /** @param slackBytesMin the excess that is allowed even if the quota is small */
-    public FileLimit(MvccStore store, BackendQuota quota, long slackBytesMin, Executor executor, NanoClock clock) {
+    public FileLimit(StoreSpace store, BackendQuota quota, long slackBytesMin, Executor executor, NanoClock clock) {
         this.store = store;
         this.quota = quota;
         this.slackBytes = Math.max(slackBytesMin, quota.limitBytes() / SLACK_SHARE);

@@ -6,7 +6,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.mvcc.AppliedState;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.historypb.Position;
 import dev.cairn.proto.historypb.TermSpans;
 import dev.cairn.raft.message.Entry;
@@ -30,7 +30,7 @@ public final class AppliedHistory {
     /** The state after one entry. The fields are those of {@link Position}. */
     record Mark(long hash, long sum, long since) {}
 
-    private final MvccStore store;
+    private final StoreWrites store;
     private final Cluster cluster;
 
     /** A store lags its log after a crash. A fork in that part must show before a leader can overwrite it. */
@@ -56,7 +56,7 @@ public final class AppliedHistory {
     private long membersHash;
 
     /** @param committed the entries in the files that are known to be committed, and are not applied yet */
-    public AppliedHistory(MvccStore store, Cluster cluster, List<Entry> committed) {
+    public AppliedHistory(StoreWrites store, Cluster cluster, List<Entry> committed) {
         this.store = store;
         this.cluster = cluster;
         AppliedState applied = store.appliedState();

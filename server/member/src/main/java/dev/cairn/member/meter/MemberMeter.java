@@ -14,7 +14,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.version.ServerVersion;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.EtcdVersion;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -75,7 +75,7 @@ public final class MemberMeter
     }
 
     /** Connects the gauges of the store with their sources. */
-    public void bind(MvccStore store, WatchHub watches) {
+    public void bind(SharedStore store, WatchHub watches) {
         metrics.mvcc.currentRevision.setSupplier(store::currentRevision);
         // -1 before the first compaction, as in etcd.
         metrics.mvcc.compactRevision.setSupplier(() -> store.compactedRevision() <= 0 ? -1 : store.compactedRevision());

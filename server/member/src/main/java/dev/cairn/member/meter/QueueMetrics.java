@@ -5,7 +5,7 @@ import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreSpace;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import dev.cairn.watch.WatchHub;
 import java.util.List;
@@ -83,7 +83,7 @@ public final class QueueMetrics {
         metrics.queueBytesMax.with("watch-events").set(watches.bytesPendingMax());
     }
 
-    public void register(MvccStore store) {
+    public void register(StoreSpace store) {
         metrics.queueBytes.with("store-overlay").setSupplier(store::overlayBytes);
         metrics.queueBytesMax.with("store-overlay").set(store.overlayBytesMax());
         metrics.compressionSavedBytes.setSupplier(store::savedBytes);

@@ -7,7 +7,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreExports;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -25,7 +25,7 @@ public final class HashComparison {
 
     private static final int LAGGING_MAX = 10;
 
-    private final MvccStore store;
+    private final StoreExports store;
     private final MemberStatus status;
     private final LongFunction<PeerHashes> voters;
     private final Executor executor;
@@ -50,7 +50,11 @@ public final class HashComparison {
      * @param voters given a member ID, returns a way to ask the other connected voters except that member
      */
     public HashComparison(
-            MvccStore store, MemberStatus status, LongFunction<PeerHashes> voters, Executor executor, NanoClock clock) {
+            StoreExports store,
+            MemberStatus status,
+            LongFunction<PeerHashes> voters,
+            Executor executor,
+            NanoClock clock) {
         this.store = store;
         this.status = status;
         this.voters = voters;

@@ -49,7 +49,7 @@ import dev.cairn.member.repair.SupervisorState.Serving;
 import dev.cairn.member.repair.SupervisorState.Stopped;
 import dev.cairn.member.repair.SupervisorState.Unpublished;
 import dev.cairn.member.thread.Duty;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.raft.LostLogException;
 import dev.cairn.telemetry.metrics.RepairMetrics;
 import java.io.Closeable;
@@ -179,7 +179,7 @@ public final class Supervisor implements Duty {
      * Whether the store holds data when the member starts. If a directory has data but has never served, an operator
      * has restored it on purpose, and a repair must not undo that.
      */
-    public static boolean isUsed(MvccStore store) {
+    public static boolean isUsed(SharedStore store) {
         return store.appliedState().term() > FOUNDING_TERM || store.currentRevision() > 1;
     }
 

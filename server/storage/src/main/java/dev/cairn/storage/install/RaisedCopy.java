@@ -8,7 +8,7 @@ import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.snapshot.StoreLoader;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ public final class RaisedCopy implements AutoCloseable {
      *
      * @param revision above all revisions of the store
      */
-    public void write(MvccStore store, long revision) throws IOException {
+    public void write(SharedStore store, long revision) throws IOException {
         directory = staging.create();
         try (StoreLoader loader = StoreLoader.open(staging.options(directory))) {
             store.export(new Loading(loader, DiskReserve.before(lmdb, store.sizeInUse())));

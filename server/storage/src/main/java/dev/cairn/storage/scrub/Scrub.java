@@ -4,7 +4,7 @@ import dev.cairn.gotext.GoErrors;
 import dev.cairn.incident.Incident;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreExports;
 import dev.cairn.telemetry.metrics.ScrubMetrics;
 import dev.cairn.threads.ThreadOwner;
 import dev.cairn.wal.WalWriter;
@@ -61,7 +61,7 @@ public final class Scrub implements Duty {
 
     private final long intervalNanos;
     private final WalWriter wal;
-    private final MvccStore store;
+    private final StoreExports store;
     private final LastRun lastRun;
     private final Runnable wake;
     private final ScrubMetrics metrics;
@@ -82,7 +82,7 @@ public final class Scrub implements Duty {
     public Scrub(
             Duration interval,
             WalWriter wal,
-            MvccStore store,
+            StoreExports store,
             LastRun lastRun,
             Runnable wake,
             ScrubMetrics metrics,

@@ -7,7 +7,7 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.snapshot.StoreImage;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreExports;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -52,17 +52,18 @@ public final class DatabaseExport {
      * @return the last entry applied to the content of the file
      * @throws IOException also when the store cannot be read completely
      */
-    public static AppliedState write(MvccStore store, Path file, Progress progress) throws IOException {
+    public static AppliedState write(StoreExports store, Path file, Progress progress) throws IOException {
         return write(store::image, 0, file, null, progress).applied();
     }
 
     /** Like {@link #write}, but appends the SHA-256 digest of the file, as etcd's tools do for snapshots. */
-    public static Written writeSnapshot(MvccStore store, Path file, Progress progress) throws IOException {
+    public static Written writeSnapshot(StoreExports store, Path file, Progress progress) throws IOException {
         return write(store::image, 0, file, Digests.sha256(), progress);
     }
 
     /** A snapshot that is labelled with the founding ID of its cluster. It fails if the store needs the room. */
-    public static Written writeBackup(MvccStore store, long founding, Path file, Progress progress) throws IOException {
+    public static Written writeBackup(StoreExports store, long founding, Path file, Progress progress)
+            throws IOException {
         return write(store::imageForBackup, founding, file, Digests.sha256(), progress);
     }
 

@@ -8,7 +8,7 @@ import dev.cairn.member.snapshot.DamageHandOver;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.snapshot.StoreImage;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreExports;
 import dev.cairn.peers.SnapshotSource;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.Snapshot;
@@ -49,7 +49,7 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
     private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshots.class);
 
     private final MemberIdentity identity;
-    private final MvccStore store;
+    private final StoreExports store;
     private final Executor executor;
     private final LongConsumer onLost;
 
@@ -62,7 +62,7 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
      * @param executor prepares the snapshots
      * @param onLost receives the member of a snapshot that failed before it was passed to the transport
      */
-    public OutgoingSnapshots(MemberIdentity identity, MvccStore store, Executor executor, LongConsumer onLost) {
+    public OutgoingSnapshots(MemberIdentity identity, StoreExports store, Executor executor, LongConsumer onLost) {
         this.identity = identity;
         this.store = store;
         this.executor = executor;

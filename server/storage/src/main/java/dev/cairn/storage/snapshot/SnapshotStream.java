@@ -3,7 +3,7 @@ package dev.cairn.storage.snapshot;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.crypto.Digests;
 import dev.cairn.mvcc.snapshot.StoreImage;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreExports;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -39,7 +39,7 @@ final class SnapshotStream implements AutoCloseable {
         ENDED
     }
 
-    private final MvccStore store;
+    private final StoreExports store;
     private final String storageVersion;
     private final long founding;
     private final ServerCallStreamObserver<SnapshotResponse> call;
@@ -57,7 +57,7 @@ final class SnapshotStream implements AutoCloseable {
     private volatile boolean closed;
 
     SnapshotStream(
-            MvccStore store, String storageVersion, long founding, ServerCallStreamObserver<SnapshotResponse> call) {
+            StoreExports store, String storageVersion, long founding, ServerCallStreamObserver<SnapshotResponse> call) {
         this.store = store;
         this.storageVersion = storageVersion;
         this.founding = founding;

@@ -3,7 +3,7 @@ package dev.cairn.storage.snapshot;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
-import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -32,7 +32,7 @@ public final class SnapshotStreams {
     /** How many bytes the transport may buffer before a stream pauses. */
     private static final int WAITING_BYTES_MAX = 16 * SnapshotStream.CHUNK_BYTES;
 
-    private final MvccStore store;
+    private final SharedStore store;
     private final Supplier<String> storageVersion;
     private final LongSupplier founding;
     private final Executor executor;
@@ -49,7 +49,7 @@ public final class SnapshotStreams {
      * @param meter receives the duration of each finished backup in nanoseconds
      */
     public SnapshotStreams(
-            MvccStore store,
+            SharedStore store,
             Supplier<String> storageVersion,
             LongSupplier founding,
             Executor executor,
