@@ -34,7 +34,7 @@ public final class BoltBucket {
     }
 
     /** Decodes the nested bucket in a value of the page. */
-    BoltBucket decode(Page page, int index) throws IOException {
+    BoltBucket decode(BoltPage page, int index) throws IOException {
         if (nesting == BoltFormat.NESTING_MAX) {
             throw page.damagedElement(index, "buckets are nested deeper than " + nesting + " levels");
         }
@@ -56,10 +56,10 @@ public final class BoltBucket {
         return new BoltBucket(file, root, header.getLong(8), nesting + 1, inline);
     }
 
-    Page openRoot() throws IOException {
+    BoltPage openRoot() throws IOException {
         return inline != null
-                ? Page.inline(file, inline.page(), inline.offset(), inline.bytes())
-                : Page.at(file, rootPage);
+                ? BoltPage.inline(file, inline.page(), inline.offset(), inline.bytes())
+                : BoltPage.at(file, rootPage);
     }
 
     BoltFile file() {

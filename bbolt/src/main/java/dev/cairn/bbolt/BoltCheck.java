@@ -19,7 +19,7 @@ final class BoltCheck {
         BoltCheck check = new BoltCheck(file);
         BitSet free = file.freePages();
         if (free != null) {
-            check.reach(Page.at(file, file.freelistPage()));
+            check.reach(BoltPage.at(file, file.freelistPage()));
         }
         check.walk(file.root());
         if (free != null) {
@@ -36,7 +36,7 @@ final class BoltCheck {
         }
     }
 
-    private void reach(Page page) throws IOException {
+    private void reach(BoltPage page) throws IOException {
         if (page.isInline()) {
             return;
         }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class BoltCursor {
     /** Called for each page that the cursor enters, before its content is read. */
     interface PageListener {
-        void entered(Page page) throws IOException;
+        void entered(BoltPage page) throws IOException;
     }
 
     private final BoltBucket bucket;
@@ -28,7 +28,7 @@ public final class BoltCursor {
 
     /** A page on the path, and the index of the current element in it. */
     private static final class Level {
-        final Page page;
+        final BoltPage page;
 
         /** The lower bound (inclusive) and the upper bound (exclusive) of the page's keys; null where there is none. */
         final byte @Nullable [] least;
@@ -37,7 +37,7 @@ public final class BoltCursor {
 
         int index = -1;
 
-        Level(Page page, byte @Nullable [] least, byte @Nullable [] limit) {
+        Level(BoltPage page, byte @Nullable [] least, byte @Nullable [] limit) {
             this.page = page;
             this.least = least;
             this.limit = limit;
@@ -147,7 +147,7 @@ public final class BoltCursor {
                 throw level.page.damagedElement(at + 1, "key of element " + (at + 1) + " is out of order");
             }
         }
-        enter(new Level(Page.at(bucket.file(), level.page.child(at)), least, limit), false);
+        enter(new Level(BoltPage.at(bucket.file(), level.page.child(at)), least, limit), false);
     }
 
     private void arrive(Level level) throws IOException {

@@ -120,7 +120,7 @@ public final class BoltFile implements AutoCloseable {
     BitSet freePages() throws IOException {
         return meta.freelist() == BoltFormat.NO_FREELIST
                 ? null
-                : Page.at(this, meta.freelist()).freePages(highWater());
+                : BoltPage.at(this, meta.freelist()).freePages(highWater());
     }
 
     /** Whether bbolt itself has committed to this file. False for a file as {@link BoltWriter} leaves it. */

@@ -53,7 +53,7 @@ public final class PeerClient implements AutoCloseable {
     }
 
     /** An idle connection, and the time since when it is idle. */
-    private record Idle(HttpConnection connection, long sinceNanos) {}
+    private record Idle(PeerHttpConnection connection, long sinceNanos) {}
 
     private final PeerNetwork network;
     private final PeerConnector connector;
@@ -63,7 +63,7 @@ public final class PeerClient implements AutoCloseable {
     private final Map<PeerUrl, Deque<Idle>> idle = new HashMap<>();
 
     @GuardedBy("this")
-    private final Set<HttpConnection> busy = new HashSet<>();
+    private final Set<PeerHttpConnection> busy = new HashSet<>();
 
     @GuardedBy("this")
     private boolean sweeping;
@@ -95,7 +95,7 @@ public final class PeerClient implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             return CompletableFuture.failedFuture(e);
         }
-        HttpConnection connection = take(address);
+        PeerHttpConnection connection = take(address);
         if (connection == null) {
             return CompletableFuture.failedFuture(
                     new IOException("too many requests to peers in flight, or client closed"));
@@ -146,7 +146,7 @@ public final class PeerClient implements AutoCloseable {
     }
 
     /** Closes the connection of a request, unless that has ended and the connection may carry another one. */
-    private static void abort(HttpConnection connection, AtomicBoolean ended) {
+    private static void abort(PeerHttpConnection connection, AtomicBoolean ended) {
         try {
             connection.loop().execute(() -> {
                 if (!ended.get()) {
@@ -158,16 +158,16 @@ public final class PeerClient implements AutoCloseable {
         }
     }
 
-    private void finish(CompletableFuture<Reply> reply, HttpConnection.Result result) {
+    private void finish(CompletableFuture<Reply> reply, PeerHttpConnection.Result result) {
         Runnable completion = () -> {
-            if (result instanceof HttpConnection.Result.Response response) {
+            if (result instanceof PeerHttpConnection.Result.Response response) {
                 Map<String, String> headers = new HashMap<>();
                 response.headers()
                         .forEach(header ->
                                 headers.putIfAbsent(header.getKey().toLowerCase(Locale.ROOT), header.getValue()));
                 reply.complete(new Reply(response.status(), headers, response.bytes()));
             } else {
-                reply.completeExceptionally(new IOException(((HttpConnection.Result.Failure) result).reason()));
+                reply.completeExceptionally(new IOException(((PeerHttpConnection.Result.Failure) result).reason()));
             }
         };
         try {
@@ -178,21 +178,21 @@ public final class PeerClient implements AutoCloseable {
         }
     }
 
-    private synchronized @Nullable HttpConnection take(PeerUrl address) {
+    private synchronized @Nullable PeerHttpConnection take(PeerUrl address) {
         if (closed || busy.size() >= IN_FLIGHT_MAX) {
             return null;
         }
         Deque<Idle> kept = idle.get(address);
         Idle last = kept == null ? null : kept.pollLast();
-        HttpConnection connection = last == null
-                ? new HttpConnection(network.loops().next(), connector, RESPONSE_BYTES_MAX)
+        PeerHttpConnection connection = last == null
+                ? new PeerHttpConnection(network.loops().next(), connector, RESPONSE_BYTES_MAX)
                 : last.connection();
         busy.add(connection);
         return connection;
     }
 
     /** Called by the connection's event loop. */
-    private void giveBack(PeerUrl address, HttpConnection connection) {
+    private void giveBack(PeerUrl address, PeerHttpConnection connection) {
         synchronized (this) {
             busy.remove(connection);
             if (!closed && connection.isOpen()) {
@@ -215,7 +215,7 @@ public final class PeerClient implements AutoCloseable {
 
     private void sweep(EventLoop loop) {
         long now = System.nanoTime();
-        List<HttpConnection> old = new ArrayList<>();
+        List<PeerHttpConnection> old = new ArrayList<>();
         synchronized (this) {
             idle.values().removeIf(kept -> {
                 while (!kept.isEmpty() && now - kept.getFirst().sinceNanos() >= IDLE_TIMEOUT.toNanos()) {
@@ -231,7 +231,7 @@ public final class PeerClient implements AutoCloseable {
         old.forEach(PeerClient::end);
     }
 
-    private static void end(HttpConnection connection) {
+    private static void end(PeerHttpConnection connection) {
         try {
             connection.loop().execute(connection::close);
         } catch (RejectedExecutionException e) {
@@ -242,7 +242,7 @@ public final class PeerClient implements AutoCloseable {
     /** Closes all connections. Requests in flight fail, and so do later ones. */
     @Override
     public void close() {
-        List<HttpConnection> open;
+        List<PeerHttpConnection> open;
         synchronized (this) {
             closed = true;
             open = new ArrayList<>(busy);

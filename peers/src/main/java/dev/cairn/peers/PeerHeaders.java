@@ -15,7 +15,9 @@ final class PeerHeaders {
     static final String CLUSTER_ID = "X-Etcd-Cluster-ID";
     static final String PEER_URLS = "X-PeerURLs";
 
-    /** Names the rules by which the sender enforces quotas. A sender that names other rules, or none, is taken for etcd. */
+    /**
+     * Names the rules by which the sender enforces quotas. A sender that names other rules, or none, is taken for etcd.
+     */
     static final String QUOTAS = "X-Cairn-Quotas";
 
     private static final String QUOTA_RULES = "4";

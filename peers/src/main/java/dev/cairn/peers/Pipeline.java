@@ -40,7 +40,7 @@ final class Pipeline {
     private final Duration limit;
     private final ArrayBlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_MESSAGES_MAX);
     private final AtomicBoolean scheduled = new AtomicBoolean();
-    private final List<HttpConnection> connections = new ArrayList<>(CONNECTIONS);
+    private final List<PeerHttpConnection> connections = new ArrayList<>(CONNECTIONS);
     private boolean stopped;
 
     /** Messages delivered since the last failure. */
@@ -53,7 +53,7 @@ final class Pipeline {
         this.link = link;
         this.limit = link.config().dialTimeout().plus(link.config().readTimeout());
         for (int i = 0; i < CONNECTIONS; i++) {
-            connections.add(new HttpConnection(link.loop(), link.connector(), RESPONSE_BYTES_MAX));
+            connections.add(new PeerHttpConnection(link.loop(), link.connector(), RESPONSE_BYTES_MAX));
         }
     }
 
@@ -80,12 +80,12 @@ final class Pipeline {
         link.loop().execute(() -> {
             stopped = true;
             queue.clear();
-            connections.forEach(HttpConnection::close);
+            connections.forEach(PeerHttpConnection::close);
         });
     }
 
     private void pump() {
-        for (HttpConnection connection : delivered > QUEUE_MESSAGES_MAX ? connections : connections.subList(0, 1)) {
+        for (PeerHttpConnection connection : delivered > QUEUE_MESSAGES_MAX ? connections : connections.subList(0, 1)) {
             while (!stopped && !connection.isBusy()) {
                 Message message = queue.poll();
                 if (message == null) {
@@ -96,7 +96,7 @@ final class Pipeline {
         }
     }
 
-    private void post(HttpConnection connection, Message message) {
+    private void post(PeerHttpConnection connection, Message message) {
         PeerUrl url = link.picker().pick();
         ByteBuf body;
         int bytes;

@@ -7,8 +7,8 @@ final class PostOutcome {
     private PostOutcome() {}
 
     /** The reason why the message was not accepted; null if it was. */
-    static @Nullable String failure(HttpConnection.Result result) {
-        if (result instanceof HttpConnection.Result.Response response) {
+    static @Nullable String failure(PeerHttpConnection.Result result) {
+        if (result instanceof PeerHttpConnection.Result.Response response) {
             String text = response.body().strip();
             return switch (response.status()) {
                 case 204 -> null;
@@ -16,12 +16,12 @@ final class PostOutcome {
                 default -> "unexpected http status " + response.status() + " (" + text + ")";
             };
         }
-        return ((HttpConnection.Result.Failure) result).reason();
+        return ((PeerHttpConnection.Result.Failure) result).reason();
     }
 
     /** Whether the response says that the sender was removed from the cluster. Not all etcd releases report it here. */
-    static boolean isMemberRemoved(HttpConnection.Result result) {
-        return result instanceof HttpConnection.Result.Response response
+    static boolean isMemberRemoved(PeerHttpConnection.Result result) {
+        return result instanceof PeerHttpConnection.Result.Response response
                 && response.status() == 403
                 && response.body().contains(InboundFilter.Delivery.FROM_REMOVED_MEMBER.text());
     }

@@ -34,7 +34,7 @@ final class Prober {
 
     private final Peer.Link link;
     private final UrlPicker picker;
-    private final HttpConnection connection;
+    private final PeerHttpConnection connection;
     private @Nullable Future<?> ticks;
     private long smoothedNanos;
 
@@ -42,7 +42,7 @@ final class Prober {
     Prober(Peer.Link link, UrlPicker picker) {
         this.link = link;
         this.picker = picker;
-        this.connection = new HttpConnection(link.loop(), link.connector(), RESPONSE_BYTES_MAX);
+        this.connection = new PeerHttpConnection(link.loop(), link.connector(), RESPONSE_BYTES_MAX);
     }
 
     void start() {
@@ -86,11 +86,11 @@ final class Prober {
     }
 
     /** Processes the response; returns null if it is valid, otherwise the reason. */
-    private @Nullable String checkResponse(HttpConnection.Result result, long nanos) {
-        if (result instanceof HttpConnection.Result.Failure failure) {
+    private @Nullable String checkResponse(PeerHttpConnection.Result result, long nanos) {
+        if (result instanceof PeerHttpConnection.Result.Failure failure) {
             return failure.reason();
         }
-        HttpConnection.Result.Response response = (HttpConnection.Result.Response) result;
+        PeerHttpConnection.Result.Response response = (PeerHttpConnection.Result.Response) result;
         if (response.status() != 200 || !OK.matcher(response.body()).find()) {
             return "got unexpected HTTP status code " + response.status();
         }

@@ -246,7 +246,7 @@ final class SnapshotSender {
             }
         }
 
-        void responded(HttpConnection.Result result) {
+        void responded(PeerHttpConnection.Result result) {
             if (PostOutcome.isMemberRemoved(result)) {
                 link.host().removedFromCluster(link.peer());
             }
@@ -338,7 +338,7 @@ final class SnapshotSender {
             @Override
             protected void channelRead0(ChannelHandlerContext ctx, FullHttpResponse response) {
                 if (!over) {
-                    responded(new HttpConnection.Result.Response(
+                    responded(new PeerHttpConnection.Result.Response(
                             response.status().code(), response.content().toString(StandardCharsets.UTF_8)));
                 }
             }

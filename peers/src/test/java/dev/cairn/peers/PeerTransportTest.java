@@ -448,15 +448,15 @@ class PeerTransportTest {
     void shouldRecognizeAResponseThatReportsRemoval() {
         String removed = "{\"message\":\"cannot process message from removed member\"}";
 
-        assertThat(PostOutcome.isMemberRemoved(new HttpConnection.Result.Response(403, removed)))
+        assertThat(PostOutcome.isMemberRemoved(new PeerHttpConnection.Result.Response(403, removed)))
                 .isTrue();
-        assertThat(PostOutcome.isMemberRemoved(new HttpConnection.Result.Response(403, "{}")))
+        assertThat(PostOutcome.isMemberRemoved(new PeerHttpConnection.Result.Response(403, "{}")))
                 .isFalse();
-        assertThat(PostOutcome.isMemberRemoved(new HttpConnection.Result.Failure("EOF")))
+        assertThat(PostOutcome.isMemberRemoved(new PeerHttpConnection.Result.Failure("EOF")))
                 .isFalse();
-        assertThat(PostOutcome.failure(new HttpConnection.Result.Response(204, "")))
+        assertThat(PostOutcome.failure(new PeerHttpConnection.Result.Response(204, "")))
                 .isNull();
-        assertThat(PostOutcome.failure(new HttpConnection.Result.Response(403, removed)))
+        assertThat(PostOutcome.failure(new PeerHttpConnection.Result.Response(403, removed)))
                 .isEqualTo(removed);
     }
 

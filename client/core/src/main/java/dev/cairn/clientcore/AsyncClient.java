@@ -30,7 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** The client whose methods do not block. Immutable. */
-record AsyncClient(Caller caller) implements AsyncEtcdClient {
+record AsyncClient(ClientOperations caller) implements AsyncEtcdClient {
     @Override
     public CompletableFuture<Optional<KeyValue>> get(String key) {
         return caller.request(caller.range(Query.key(key)).map(Page::first)).async();

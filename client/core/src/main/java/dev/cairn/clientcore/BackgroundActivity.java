@@ -17,13 +17,13 @@ abstract class BackgroundActivity implements Activity {
     private static final long RECOVERED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     final Connection connection;
-    private final Notice<Void> ended;
+    private final OneTimeEvent<Void> ended;
     private int failures;
     private long failedNanos;
 
     BackgroundActivity(Connection connection) {
         this.connection = connection;
-        this.ended = new Notice<>(connection);
+        this.ended = new OneTimeEvent<>(connection);
     }
 
     public final CompletableFuture<Void> ended() {
@@ -38,7 +38,7 @@ abstract class BackgroundActivity implements Activity {
      * Returns whether the failure is the program's own, which no operator will mend: its data is too large, or it calls
      * a member in its own JVM without the user that the member demands.
      */
-    static boolean isFinal(Caller caller, EtcdException failure) {
+    static boolean isFinal(ClientOperations caller, EtcdException failure) {
         boolean hasIdentity =
                 caller.login().hasUser() || caller.connection().endpoints.isRemote();
         return failure.reason() == Reason.TOO_LARGE || (failure.reason() == Reason.DENIED && !hasIdentity);

@@ -55,15 +55,15 @@ public final class BlockingClient implements EtcdClient {
     /** The default TTL of a session is the same as in {@code etcdctl lock}. */
     private static final long SESSION_TTL_SECONDS_DEFAULT = 10;
 
-    final Caller caller;
+    final ClientOperations caller;
 
     /** Creates a client without a login. */
     public BlockingClient(Connection connection) {
-        this(new Caller(
+        this(new ClientOperations(
                 connection, Login.anonymous(), TIMEOUT_DEFAULT, SESSION_TTL_SECONDS_DEFAULT, Scope.newRoot(), null));
     }
 
-    private BlockingClient(Caller caller) {
+    private BlockingClient(ClientOperations caller) {
         this.caller = caller;
     }
 
@@ -111,8 +111,8 @@ public final class BlockingClient implements EtcdClient {
                     }
                     generation = OptionalInt.of(current);
                     page = read.keyValues().iterator();
-                    rest = Messages.hasDefaultLimit(query)
-                            ? Messages.nextPage(read, caller.connection().bytesMax)
+                    rest = ApiMessages.hasDefaultLimit(query)
+                            ? ApiMessages.nextPage(read, caller.connection().bytesMax)
                             : read.next();
                 }
                 return page.hasNext();
@@ -137,7 +137,7 @@ public final class BlockingClient implements EtcdClient {
             if (e.reason() != EtcdException.Reason.TOO_LARGE || query.limit() == 1) {
                 throw e;
             }
-            return getFitting(Messages.shorterPage(query));
+            return getFitting(ApiMessages.shorterPage(query));
         }
     }
 
@@ -189,7 +189,7 @@ public final class BlockingClient implements EtcdClient {
         if (query.revision() != 0) {
             throw new IllegalArgumentException("the result at revision " + query.revision() + " never changes");
         }
-        boolean all = Messages.hasDefaultLimit(query) && !query.options().contains(Query.Option.OLDEST);
+        boolean all = ApiMessages.hasDefaultLimit(query) && !query.options().contains(Query.Option.OLDEST);
         return SourceWatch.open(
                 caller,
                 all
@@ -259,7 +259,8 @@ public final class BlockingClient implements EtcdClient {
     @Override
     public Watch<Optional<String>> observeLeader(String election) {
         return SourceWatch.open(
-                caller, new MirrorObservation<>(caller, Contender.queueOf(election), Contender::leaderAmong));
+                caller,
+                new MirrorObservation<>(caller, LockAcquisition.queueOf(election), LockAcquisition::leaderAmong));
     }
 
     @Override
@@ -309,7 +310,7 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public BlockingClient withSessionTtl(Duration ttl) {
-        return derive(caller.withSessionTtl(Caller.secondsOf(positive(ttl))));
+        return derive(caller.withSessionTtl(ClientOperations.secondsOf(positive(ttl))));
     }
 
     @Override
@@ -317,7 +318,7 @@ public final class BlockingClient implements EtcdClient {
         return derive(caller.withExecutor(Objects.requireNonNull(executor, "executor")));
     }
 
-    private BlockingClient derive(Caller settings) {
+    private BlockingClient derive(ClientOperations settings) {
         return new BlockingClient(settings.withScope(caller.scope().newChild()));
     }
 

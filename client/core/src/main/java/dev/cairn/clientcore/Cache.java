@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Shows a {@link Mirror} to the application. The methods of {@link KeyCache} are for any thread. */
 final class Cache extends BackgroundActivity implements KeyCache {
-    private final Caller caller;
+    private final ClientOperations caller;
     private final KeyRange keys;
     private final ClientThread.Timer pause;
     private final Mirror mirror;
     private final Set<Feed> feeds = new LinkedHashSet<>();
-    private final Operation<KeyCache> firstLoad = new FirstLoad();
+    private final AsyncOperation<KeyCache> firstLoad = new FirstLoad();
     private volatile @Nullable View view;
     private volatile @Nullable EtcdException end;
 
     /** The error with which the cluster currently refuses the mirror, or null. */
     private volatile @Nullable EtcdException refusal;
 
-    Cache(Caller caller, KeyRange keys) {
+    Cache(ClientOperations caller, KeyRange keys) {
         super(caller.connection());
         this.keys = keys;
         this.mirror = new Mirror(caller, Query.of(keys), this::changed, this::failed);
@@ -38,7 +38,7 @@ final class Cache extends BackgroundActivity implements KeyCache {
     }
 
     /** Returns the first load of the keys. Its failure goes to the caller, and its success starts the cache. */
-    Operation<KeyCache> firstLoad() {
+    AsyncOperation<KeyCache> firstLoad() {
         return firstLoad;
     }
 
@@ -109,7 +109,7 @@ final class Cache extends BackgroundActivity implements KeyCache {
         connection.thread.execute(this::abort);
     }
 
-    private final class FirstLoad extends Operation<KeyCache> {
+    private final class FirstLoad extends AsyncOperation<KeyCache> {
         @Override
         void begin() {
             mirror.start();

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** A request with one response. It is repeated for as long as that is safe and may help. */
-final class Call<Q, R, T> extends Operation<T> implements Exchange.Handler<Q, R, T> {
+final class Call<Q, R, T> extends AsyncOperation<T> implements Exchange.Handler<Q, R, T> {
     private static final long PATIENCE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
     private static final long PATIENCE_GROWTH_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
 
@@ -39,7 +39,7 @@ final class Call<Q, R, T> extends Operation<T> implements Exchange.Handler<Q, R,
     /** The time at which the call began. It is negative before that. */
     private long begunNanos = -1;
 
-    Call(Caller caller, MethodDescriptor<Q, R> method, Q request, Kind kind, Function<R, T> conversion) {
+    Call(ClientOperations caller, MethodDescriptor<Q, R> method, Q request, Kind kind, Function<R, T> conversion) {
         this.connection = caller.connection();
         this.request = request;
         this.type = Counters.typeOf(method);
@@ -47,7 +47,7 @@ final class Call<Q, R, T> extends Operation<T> implements Exchange.Handler<Q, R,
         this.conversion = conversion;
         this.exchange = new Exchange<>(caller, method, kind != Kind.LOCAL_READ, this);
         this.patience = connection.thread.newTimer(this::retryUnanswered);
-        this.patienceNanos = Math.max(PATIENCE_NANOS_MIN, Caller.nanosOf(caller.timeout()));
+        this.patienceNanos = Math.max(PATIENCE_NANOS_MIN, ClientOperations.nanosOf(caller.timeout()));
     }
 
     /**

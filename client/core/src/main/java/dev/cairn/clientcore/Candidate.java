@@ -21,7 +21,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
     /** The pause before the next campaign keeps a callback that throws, or a full store, from causing a busy loop. */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Caller caller;
+    private final ClientOperations caller;
     private final String election;
     private final String value;
     private final Consumer<? super Leadership> onElected;
@@ -31,7 +31,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
     /** This timer ends the lead of a closed candidate whose callbacks do not return. */
     private final ClientThread.Timer patience;
 
-    private @Nullable Contender contender;
+    private @Nullable LockAcquisition contender;
 
     /** The current term, from the election until {@code onDeposed} has returned. */
     private volatile @Nullable Term term;
@@ -39,7 +39,11 @@ final class Candidate extends BackgroundActivity implements Candidacy {
     private volatile boolean closed;
 
     Candidate(
-            Caller caller, String election, String value, Consumer<? super Leadership> onElected, Runnable onDeposed) {
+            ClientOperations caller,
+            String election,
+            String value,
+            Consumer<? super Leadership> onElected,
+            Runnable onDeposed) {
         super(caller.connection());
         this.caller = caller;
         this.election = Objects.requireNonNull(election, "election");
@@ -52,7 +56,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
 
     @Override
     public void start() {
-        contender = new Contender(caller, election, value, Caller.FOREVER);
+        contender = new LockAcquisition(caller, election, value, ClientOperations.FOREVER);
         contender.start(won -> new Term(won.orElseThrow()).begin(), this::failed);
     }
 
@@ -97,7 +101,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
         connection.thread.execute(this::withdraw);
         if (current != null && current.thread != Thread.currentThread()) {
             try {
-                current.resigned.await(Caller.nanosOf(caller.timeout()), TimeUnit.NANOSECONDS);
+                current.resigned.await(ClientOperations.nanosOf(caller.timeout()), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 // The resignation goes on in the background.
                 Thread.currentThread().interrupt();
@@ -111,7 +115,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
         if (current == null) {
             abort();
         } else if (!patience.isSet()) {
-            patience.set(Caller.nanosOf(caller.timeout()));
+            patience.set(ClientOperations.nanosOf(caller.timeout()));
             current.end();
         }
     }

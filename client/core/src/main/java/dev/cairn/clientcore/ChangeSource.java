@@ -10,14 +10,14 @@ import java.util.function.Consumer;
 
 /** The events and the progress that a {@link WatchQuery} asks for. */
 final class ChangeSource implements ItemSource<Changes> {
-    private final EventStream stream;
+    private final ResumingWatch stream;
 
     /** The revision of each item without events that the stream holds. */
     private final Queue<Long> progress = new ArrayDeque<>(1);
 
     /** @param query must name the revision after which the watch begins */
-    ChangeSource(Caller caller, WatchQuery query) {
-        stream = new EventStream(caller, query.keys(), query.afterRevision().orElseThrow(), query.previousValues());
+    ChangeSource(ClientOperations caller, WatchQuery query) {
+        stream = new ResumingWatch(caller, query.keys(), query.afterRevision().orElseThrow(), query.previousValues());
         if (query.filter() == WatchQuery.Filter.PUTS) {
             stream.exclude(WatchCreateRequest.FilterType.NODELETE);
         } else if (query.filter() == WatchQuery.Filter.DELETES) {

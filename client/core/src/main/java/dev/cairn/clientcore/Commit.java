@@ -23,8 +23,8 @@ import java.util.function.Consumer;
  * A transaction. For its keys that expire, it first gets one of the {@link ExpiryLeases} for each TTL. Afterwards it
  * reads the rest of its partial pages, and can no longer fail.
  */
-final class Commit extends Operation<NestedTxn.Result> {
-    private final Caller caller;
+final class Commit extends AsyncOperation<NestedTxn.Result> {
+    private final ClientOperations caller;
     private final NestedTxn txn;
     private final TxnRequest withoutLeases;
     private final List<TxnStep> operations;
@@ -32,14 +32,14 @@ final class Commit extends Operation<NestedTxn.Result> {
     private final int generation;
     private boolean repeated;
 
-    /** Whether the transaction has run, and a {@link Listing} completes one of its pages. */
+    /** Whether the transaction has run, and a {@link RemainingPages} completes one of its pages. */
     private boolean listing;
 
-    Commit(Caller caller, NestedTxn txn) {
+    Commit(ClientOperations caller, NestedTxn txn) {
         this.caller = caller;
         this.operations = TxnTrees.leaves(txn);
         this.txn = TxnReads.prepare(txn, operations);
-        this.withoutLeases = Messages.txn(this.txn);
+        this.withoutLeases = ApiMessages.txn(this.txn);
         this.generation = caller.connection().generation();
     }
 
@@ -61,18 +61,20 @@ final class Commit extends Operation<NestedTxn.Result> {
             leases.put(ttl, granted);
             begin();
         };
-        run(caller.connection().expiryLeases.grant(caller, Caller.secondsOf(ttl)), next, this::fail);
+        run(caller.connection().expiryLeases.grant(caller, ClientOperations.secondsOf(ttl)), next, this::fail);
     }
 
     private void send() {
-        TxnRequest request = leases.isEmpty() ? withoutLeases : Messages.txn(TxnTrees.mapLeaves(txn, this::withLease));
+        TxnRequest request =
+                leases.isEmpty() ? withoutLeases : ApiMessages.txn(TxnTrees.mapLeaves(txn, this::withLease));
         Call.Kind kind = operations.stream().anyMatch(TxnReads::isWrite) ? Call.Kind.WRITE : Call.Kind.REPEATABLE;
-        Operation<NestedTxn.Result> call = new Call<>(
+        AsyncOperation<NestedTxn.Result> call = new Call<>(
                 caller,
                 KVGrpc.getTxnMethod(),
                 request,
                 kind,
-                response -> Messages.result(txn, response, response.getHeader().getRevision()));
+                response ->
+                        ApiMessages.result(txn, response, response.getHeader().getRevision()));
         run(call, this::committed, this::failed);
     }
 
@@ -116,7 +118,7 @@ final class Commit extends Operation<NestedTxn.Result> {
         }
         Page head = partial.next();
         run(
-                Listing.after(caller, head, generation),
+                RemainingPages.after(caller, head, generation),
                 whole -> complete(
                         TxnTrees.mapPages(result, page -> page.isPartial() && page.equals(head) ? whole : page),
                         partial),

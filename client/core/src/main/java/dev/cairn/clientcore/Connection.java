@@ -3,7 +3,7 @@ package dev.cairn.clientcore;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
-import dev.cairn.clientcore.port.Endpoints;
+import dev.cairn.clientcore.port.EndpointChooser;
 import dev.cairn.clientcore.statistics.Counters;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.threads.ThreadOwner;
@@ -47,13 +47,13 @@ public final class Connection {
     final ThreadPoolExecutor decoder = new ThreadPoolExecutor(
             0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> threads.newThread("etcd-decode", task));
 
-    final Revocations revocations = new Revocations();
+    final LeaseRevocations revocations = new LeaseRevocations();
     final ExpiryLeases expiryLeases = new ExpiryLeases();
     final Contenders contenders;
     final QuorumMonitor quorum;
     final Counters counters = new Counters();
 
-    /** The heap that the keys of all unfinished {@linkplain Listing listings} take. */
+    /** The heap that the keys of all unfinished {@linkplain RemainingPages listings} take. */
     long listedBytes;
 
     /** The number of asynchronous calls whose stages have not returned. */
@@ -62,7 +62,7 @@ public final class Connection {
     /** The size of the values that asynchronous calls have yet to write. */
     final AtomicLong asyncBytes = new AtomicLong();
 
-    final Endpoints endpoints;
+    final EndpointChooser endpoints;
     final boolean failsOver;
 
     /** The size limit of one response, and of the values of all asynchronous writes together. */
@@ -107,7 +107,11 @@ public final class Connection {
      * @param onFailure is told when the client's own code has thrown, which ends all open activities. It must not block
      */
     public Connection(
-            Endpoints endpoints, boolean failsOver, long heapBytes, LongSupplier clock, Consumer<Throwable> onFailure) {
+            EndpointChooser endpoints,
+            boolean failsOver,
+            long heapBytes,
+            LongSupplier clock,
+            Consumer<Throwable> onFailure) {
         this(endpoints, failsOver, heapBytes, clock, onFailure, null);
         thread.start();
     }
@@ -117,7 +121,7 @@ public final class Connection {
      * itself.
      */
     Connection(
-            Endpoints endpoints,
+            EndpointChooser endpoints,
             boolean failsOver,
             long heapBytes,
             LongSupplier clock,
@@ -378,7 +382,7 @@ public final class Connection {
     }
 
     /** Tells the application whether an activity has ended in order, or by a failure of the member or the client. */
-    void announceEnd(Notice<Void> ended) {
+    void announceEnd(OneTimeEvent<Void> ended) {
         if (failure == null) {
             ended.complete(null);
         } else {

@@ -3,7 +3,7 @@ package dev.cairn.clientcore;
 import com.google.common.util.concurrent.Futures;
 import dev.cairn.client.Leases;
 import dev.cairn.client.Watch;
-import dev.cairn.clientcore.calls.Calls;
+import dev.cairn.clientcore.calls.ClientRpcs;
 import dev.cairn.clientcore.calls.Pending;
 import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 
 /** Gives the packages for administration and leases their access to the engine. Immutable. */
-record EngineCalls(Caller caller) implements Calls {
+record EngineCalls(ClientOperations caller) implements ClientRpcs {
     @Override
     public <Q, R, T> Pending<T> repeatable(MethodDescriptor<Q, R> method, Q request, Function<R, T> conversion) {
         return caller.request(new Call<>(caller, method, request, Call.Kind.REPEATABLE, conversion));
@@ -73,6 +73,6 @@ record EngineCalls(Caller caller) implements Calls {
 
     @Override
     public long secondsOf(Duration ttl) {
-        return Caller.secondsOf(BlockingClient.positive(ttl));
+        return ClientOperations.secondsOf(BlockingClient.positive(ttl));
     }
 }

@@ -4,7 +4,7 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.clientcore.port.Headers;
-import dev.cairn.clientcore.port.Reply;
+import dev.cairn.clientcore.port.UndecodedResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -51,7 +51,7 @@ final class Exchange<Q, R, T> {
         void onFailure(EtcdException failure);
     }
 
-    private final Caller caller;
+    private final ClientOperations caller;
     private final Connection connection;
     private final MethodDescriptor<Q, R> method;
     private final boolean requiresLeader;
@@ -59,14 +59,14 @@ final class Exchange<Q, R, T> {
     private final ClientThread.Timer pause;
     private long pauseMillis = PAUSE_MILLIS_MIN;
     private int refusals;
-    private @Nullable Operation<String> login;
+    private @Nullable AsyncOperation<String> login;
     private @Nullable Attempt attempt;
     private @Nullable Endpoint member;
     private boolean unrefused;
     private boolean loggingIn;
     private String obstacle = NO_RESPONSE;
 
-    Exchange(Caller caller, MethodDescriptor<Q, R> method, boolean requiresLeader, Handler<Q, R, T> handler) {
+    Exchange(ClientOperations caller, MethodDescriptor<Q, R> method, boolean requiresLeader, Handler<Q, R, T> handler) {
         this.caller = caller;
         this.connection = caller.connection();
         this.method = method;
@@ -180,7 +180,7 @@ final class Exchange<Q, R, T> {
         }
 
         @Override
-        public void onReply(Reply<R> response) {
+        public void onReply(UndecodedResponse<R> response) {
             connection.thread.execute(() -> {
                 if (attempt == this) {
                     complete = method.getType().serverSendsOneMessage();
@@ -196,7 +196,7 @@ final class Exchange<Q, R, T> {
             connection.thread.execute(() -> deliver(false, () -> () -> end(status)));
         }
 
-        private Runnable decode(Reply<R> response) {
+        private Runnable decode(UndecodedResponse<R> response) {
             try {
                 T converted = handler.convert(response.read(connection.bytesMax));
                 return () -> handler.onResponse(converted);

@@ -37,7 +37,7 @@ final class ExpiryLeases {
 
     private final Map<Key, Group> groups = new LinkedHashMap<>();
 
-    Operation<Grant> grant(Caller caller, long ttlSeconds) {
+    AsyncOperation<Grant> grant(ClientOperations caller, long ttlSeconds) {
         long window = Long.highestOneBit(Math.max(1, Math.min(WINDOW_SECONDS_MAX, ttlSeconds / WINDOWS_PER_TTL)));
         if (ttlSeconds <= Integer.MAX_VALUE) {
             Key key = new Key(caller.login(), (ttlSeconds + window - 1) / window * window + window);
@@ -66,7 +66,7 @@ final class ExpiryLeases {
         private long writes;
         private boolean wasBusy;
 
-        private @Nullable Operation<?> granting;
+        private @Nullable AsyncOperation<?> granting;
         private long lease;
         private long sentNanos;
         private int writesLeft;
@@ -101,7 +101,7 @@ final class ExpiryLeases {
             }
         }
 
-        private void renew(Caller caller) {
+        private void renew(ClientOperations caller) {
             Call<?, ?, LeaseGrantResponse> call = caller.grant(ttlSeconds);
             granting = call;
             call.start(
@@ -119,11 +119,11 @@ final class ExpiryLeases {
         }
 
         /** One write's wait for the shared lease. */
-        private final class Share extends Operation<Grant> {
-            private final Caller caller;
+        private final class Share extends AsyncOperation<Grant> {
+            private final ClientOperations caller;
             private final long askedNanos;
 
-            Share(Caller caller) {
+            Share(ClientOperations caller) {
                 this.caller = caller;
                 this.askedNanos = caller.connection().thread.now();
             }

@@ -12,8 +12,8 @@ import dev.cairn.proto.etcdserverpb.KVGrpc;
  * A put that may be repeated. Each attempt names the version that it replaces, so an attempt that a frozen member
  * delivers late cannot overwrite a later write. The result is the revision at which the key got the value.
  */
-final class FencedPut extends Operation<Long> {
-    private final Caller caller;
+final class FencedPut extends AsyncOperation<Long> {
+    private final ClientOperations caller;
     private final Op.Put put;
     private long modRevision;
 
@@ -21,7 +21,7 @@ final class FencedPut extends Operation<Long> {
      * @param modRevision the key's revision as last seen, or 0 for an absent key. A wrong revision costs a second
      *     attempt
      */
-    FencedPut(Caller caller, Op.Put put, long modRevision) {
+    FencedPut(ClientOperations caller, Op.Put put, long modRevision) {
         this.caller = caller;
         this.put = put;
         this.modRevision = modRevision;
@@ -33,8 +33,8 @@ final class FencedPut extends Operation<Long> {
                 new Compare.OfField(put.key(), Compare.Field.MOD_REVISION, Compare.Relation.EQUAL, modRevision);
         Txn txn = Txn.when(unchanged).then(put).otherwise(Op.get(Query.key(put.key())));
         run(
-                caller.repeatable(KVGrpc.getTxnMethod(), Messages.txn(txn)),
-                response -> answered(Messages.result(txn, response)),
+                caller.repeatable(KVGrpc.getTxnMethod(), ApiMessages.txn(txn)),
+                response -> answered(ApiMessages.result(txn, response)),
                 this::fail);
     }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Handover<T> {
     private final TrackedFuture<T> future = new TrackedFuture<>(this, null);
-    private final Supplier<Request<T>> requests;
+    private final Supplier<TimedOperation<T>> requests;
     private final Object lock = new Object();
 
     @GuardedBy("lock")
@@ -37,12 +37,15 @@ final class Handover<T> {
     @GuardedBy("lock")
     private boolean decided;
 
-    private Handover(Supplier<Request<T>> requests) {
+    private Handover(Supplier<TimedOperation<T>> requests) {
         this.requests = requests;
     }
 
-    /** @param requests returns a new request each time, which can {@linkplain Request#dispose dispose} of its result */
-    static <T> CompletableFuture<T> start(Supplier<Request<T>> requests) {
+    /**
+     * @param requests returns a new request each time, which can {@linkplain TimedOperation#dispose dispose} of its
+     *     result
+     */
+    static <T> CompletableFuture<T> start(Supplier<TimedOperation<T>> requests) {
         Handover<T> handover = new Handover<>(requests);
         handover.attend();
         return handover.future;
@@ -50,7 +53,7 @@ final class Handover<T> {
 
     /** Notes that the caller is still interested in the result. */
     void attend() {
-        Request<T> request;
+        TimedOperation<T> request;
         CompletableFuture<T> started;
         synchronized (lock) {
             dropCutOffStages();

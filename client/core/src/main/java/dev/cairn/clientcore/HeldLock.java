@@ -12,12 +12,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** The key of a contender and its lease. The application gets the lock once its key is the oldest. Thread-safe. */
 final class HeldLock implements Leadership {
-    private final Caller caller;
+    private final ClientOperations caller;
     private final RenewedLease lease;
     private final String key;
     private final long createRevision;
 
-    HeldLock(Caller caller, RenewedLease lease, String key, long createRevision) {
+    HeldLock(ClientOperations caller, RenewedLease lease, String key, long createRevision) {
         this.caller = caller;
         this.lease = lease;
         this.key = key;
@@ -97,7 +97,7 @@ final class HeldLock implements Leadership {
     }
 
     /** A key that was written without its lease outlives the revocation. That is rare, so a local read comes first. */
-    private final class KeyRemoval extends Operation<Boolean> {
+    private final class KeyRemoval extends AsyncOperation<Boolean> {
         @Override
         void begin() {
             run(caller.range(Query.key(key).keysOnly().serializable()), this::deleteIfFound, this::fail);
@@ -108,7 +108,7 @@ final class HeldLock implements Leadership {
                 succeed(false);
                 return;
             }
-            TxnRequest deletion = Messages.txn(Txn.when(held()).then(Op.delete(key)));
+            TxnRequest deletion = ApiMessages.txn(Txn.when(held()).then(Op.delete(key)));
             run(
                     caller.repeatable(KVGrpc.getTxnMethod(), deletion),
                     response -> succeed(response.getSucceeded()),

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 final class KeepAliveLoop extends BackgroundActivity implements Leases.KeepAlive {
     private static final int RENEWALS_PER_TTL = 3;
 
-    private final Caller caller;
+    private final ClientOperations caller;
     private final long id;
     private final ClientThread.Timer pause;
-    private @Nullable Operation<?> renewal;
+    private @Nullable AsyncOperation<?> renewal;
 
     /**
      * The time between renewals, after which an unanswered renewal is also sent again. The first response gives the TTL
@@ -27,7 +27,7 @@ final class KeepAliveLoop extends BackgroundActivity implements Leases.KeepAlive
      */
     private Duration interval = Duration.ofSeconds(1);
 
-    KeepAliveLoop(Caller caller, long id) {
+    KeepAliveLoop(ClientOperations caller, long id) {
         super(caller.connection());
         this.caller = caller;
         this.id = id;
@@ -47,7 +47,7 @@ final class KeepAliveLoop extends BackgroundActivity implements Leases.KeepAlive
     private void renewed(long ttlSeconds, long sentNanos) {
         if (ttlSeconds > 0) {
             interval = Duration.ofSeconds(ttlSeconds).dividedBy(RENEWALS_PER_TTL);
-            pause.setAt(sentNanos + Caller.nanosOf(interval));
+            pause.setAt(sentNanos + ClientOperations.nanosOf(interval));
         } else {
             failed(new EtcdException(Reason.LEASE_LOST, "the lease has expired or was revoked"));
         }

@@ -29,12 +29,12 @@ final class Keeper extends BackgroundActivity implements KeptKey {
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final Caller caller;
+    private final ClientOperations caller;
     private final String key;
     private final ClientThread.Timer pause;
     private volatile @Nullable RenewedLease lease;
     private volatile boolean closed;
-    private @Nullable Operation<?> step;
+    private @Nullable AsyncOperation<?> step;
     private boolean writing;
 
     /** The first value, or the latest one that the store has confirmed. */
@@ -46,7 +46,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     /** The newer values, oldest first: one for each waiting caller, and at most one whose caller has left. */
     private final List<Update> updates = new ArrayList<>();
 
-    Keeper(Caller caller, String key, String value) {
+    Keeper(ClientOperations caller, String key, String value) {
         super(caller.connection());
         this.caller = caller;
         this.key = key;
@@ -55,7 +55,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     }
 
     /** Returns the first write. Its failure goes to the caller, and its success starts the keeper. */
-    Operation<KeptKey> firstWrite() {
+    AsyncOperation<KeptKey> firstWrite() {
         Write write = new Write(null);
         return write.map(revision -> {
             connection.start(this);
@@ -75,7 +75,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     }
 
     /** Returns an update whose result is the revision of the write. Any thread may call this. */
-    Operation<Long> updating(byte[] value) {
+    AsyncOperation<Long> updating(byte[] value) {
         return new Update(Op.put(key, value));
     }
 
@@ -142,13 +142,13 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     }
 
     private void awaitDeletion(long revision) {
-        Operation<List<Event>> change = EventStream.firstChange(caller, KeyRange.key(key), revision);
+        AsyncOperation<List<Event>> change = ResumingWatch.firstChange(caller, KeyRange.key(key), revision);
         step = change;
         change.start(events -> read(), this::failed);
     }
 
     private void read() {
-        Operation<Page> reading = caller.range(Query.key(key));
+        AsyncOperation<Page> reading = caller.range(Query.key(key));
         step = reading;
         reading.start(
                 page -> page.first().ifPresentOrElse(present -> found(present, page.revision()), this::retry),
@@ -223,7 +223,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     }
 
     /** A new value, and the wait of its caller. The value outlasts the wait. */
-    private final class Update extends Operation<Long> {
+    private final class Update extends AsyncOperation<Long> {
         private final Op.Put value;
         private boolean awaited = true;
 
@@ -245,7 +245,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
 
         @Override
         EtcdException unfinished(Reason reason, String why) {
-            Operation<?> current = Keeper.this.step;
+            AsyncOperation<?> current = Keeper.this.step;
             if (reason == Reason.CLOSED || current == null) {
                 return new EtcdException(reason, why);
             }
@@ -264,7 +264,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     }
 
     /** Writes the newest value, after granting a lease if there is none to reuse. The result is the revision. */
-    private final class Write extends Operation<Long> {
+    private final class Write extends AsyncOperation<Long> {
         private final @Nullable RenewedLease reused;
         private @Nullable RenewedLease unconfirmed;
 
@@ -316,7 +316,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
         /** A user who may only write the key can keep it too, but cannot make a write conditional. */
         private void createUnfenced(Op.Put leased) {
             run(
-                    caller.repeatable(KVGrpc.getPutMethod(), Messages.put(leased)),
+                    caller.repeatable(KVGrpc.getPutMethod(), ApiMessages.put(leased)),
                     response -> created(response.getHeader().getRevision()),
                     this::fail);
         }

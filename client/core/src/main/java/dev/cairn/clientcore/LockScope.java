@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class LockScope {
     private LockScope() {}
 
-    static <T, E extends Exception> T run(Caller caller, String name, Duration wait, LockedWork<T, E> work)
+    static <T, E extends Exception> T run(ClientOperations caller, String name, Duration wait, LockedWork<T, E> work)
             throws E, InterruptedException, TimeoutException {
         Objects.requireNonNull(work, "work");
         try (Lock lock = caller.tryLock(name, wait).awaitInterruptibly().orElseThrow(() -> taken(name, wait))) {
@@ -77,7 +77,10 @@ final class LockScope {
     }
 
     static <T> CompletableFuture<T> start(
-            Caller caller, String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) {
+            ClientOperations caller,
+            String name,
+            Duration wait,
+            Function<? super Lock, ? extends CompletionStage<T>> work) {
         Objects.requireNonNull(work, "work");
         CompletableFuture<T> result = new CompletableFuture<>();
         CompletableFuture<Optional<Lock>> acquisition =
@@ -97,7 +100,7 @@ final class LockScope {
 
     /** Starts the work under the lock. This runs on a callback thread, or on the application's executor. */
     private static <T> void startHolding(
-            Caller caller,
+            ClientOperations caller,
             Lock lock,
             Function<? super Lock, ? extends CompletionStage<T>> work,
             CompletableFuture<T> result) {

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 final class Login {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    final Renewal.Confirmations confirmations = new Renewal.Confirmations();
+    final RenewalCall.Confirmations confirmations = new RenewalCall.Confirmations();
 
     private final @Nullable Supplier<Credentials> credentials;
-    private final Set<Operation<String>> waiting = new LinkedHashSet<>();
+    private final Set<AsyncOperation<String>> waiting = new LinkedHashSet<>();
 
     /** The token is null before a login, and empty while no token is needed. */
     private @Nullable String token;
@@ -80,8 +80,8 @@ final class Login {
         return call == null ? Exchange.NO_RESPONSE : call.obstacle();
     }
 
-    Operation<String> token(Caller caller) {
-        return new Operation<>() {
+    AsyncOperation<String> token(ClientOperations caller) {
+        return new AsyncOperation<>() {
             @Override
             void begin() {
                 if (token != null
@@ -103,7 +103,7 @@ final class Login {
     }
 
     /** The supplier is code of the application, so it runs on a callback thread. */
-    private void askForCredentials(Caller caller) {
+    private void askForCredentials(ClientOperations caller) {
         Connection connection = caller.connection();
         AtomicBoolean running = new AtomicBoolean(true);
         ClientThread.Timer overdue = connection.thread.newTimer(() -> {
@@ -132,7 +132,7 @@ final class Login {
     }
 
     /** The overdue call goes on, and its result is still used if it comes first. */
-    private void askAgain(Caller caller) {
+    private void askAgain(ClientOperations caller) {
         patienceNanos *= 2;
         if (!waiting.isEmpty() && call == null) {
             askForCredentials(caller);
@@ -140,7 +140,7 @@ final class Login {
     }
 
     /** Returns the next step, for the client thread. */
-    private Runnable supplyCredentials(Caller caller) {
+    private Runnable supplyCredentials(ClientOperations caller) {
         try {
             Credentials current =
                     Objects.requireNonNull(Objects.requireNonNull(credentials).get(), "it returned null");
@@ -152,7 +152,7 @@ final class Login {
         }
     }
 
-    private void logIn(Caller caller, Credentials current) {
+    private void logIn(ClientOperations caller, Credentials current) {
         if (waiting.isEmpty() || call != null) {
             return;
         }
@@ -175,7 +175,7 @@ final class Login {
         List.copyOf(waiting).forEach(each -> each.fail(failure));
     }
 
-    private void accept(Caller caller, String issued) {
+    private void accept(ClientOperations caller, String issued) {
         tokenGeneration = caller.connection().tokenGeneration();
         token = issued;
         call = null;

@@ -22,7 +22,7 @@ import org.pcollections.TreePMap;
  * keys. Confined to the client thread.
  */
 final class Mirror {
-    private final Caller caller;
+    private final ClientOperations caller;
     private final Query query;
     private final BiConsumer<View, List<Event>> onChange;
     private final Consumer<EtcdException> onFailure;
@@ -30,15 +30,19 @@ final class Mirror {
     private TreePMap<String, KeyValue> keyValues = TreePMap.empty(Keys::compare);
     private long bytes;
     private int generation;
-    private @Nullable Operation<?> listing;
-    private @Nullable EventStream events;
+    private @Nullable AsyncOperation<?> listing;
+    private @Nullable ResumingWatch events;
     private boolean closed;
 
     /**
      * @param query the range, and the options for reading it
      * @param onChange gets each new view, and the events that have led to it. A view that was listed has no events
      */
-    Mirror(Caller caller, Query query, BiConsumer<View, List<Event>> onChange, Consumer<EtcdException> onFailure) {
+    Mirror(
+            ClientOperations caller,
+            Query query,
+            BiConsumer<View, List<Event>> onChange,
+            Consumer<EtcdException> onFailure) {
         this.caller = caller;
         this.query = query;
         this.onChange = onChange;
@@ -54,11 +58,11 @@ final class Mirror {
     }
 
     private void list(Query rest) {
-        Operation<Page> reading = caller.range(rest);
+        AsyncOperation<Page> reading = caller.range(rest);
         listing = reading;
         reading.start(this::listed, failure -> {
             if (failure.reason() == Reason.TOO_LARGE && rest.limit() > 1) {
-                list(Messages.shorterPage(rest));
+                list(ApiMessages.shorterPage(rest));
             } else if (failure.reason() == Reason.COMPACTED || isObsolete()) {
                 start();
             } else {
@@ -79,9 +83,9 @@ final class Mirror {
         }
         page.keyValues().forEach(this::put);
         if (page.next().isPresent() && fits()) {
-            list(Messages.nextPage(page, caller.connection().bytesMax).orElseThrow());
+            list(ApiMessages.nextPage(page, caller.connection().bytesMax).orElseThrow());
         } else {
-            EventStream stream = new EventStream(caller, query.keys(), page.revision(), false);
+            ResumingWatch stream = new ResumingWatch(caller, query.keys(), page.revision(), false);
             events = stream;
             publish(page.revision(), List.of(), stream);
         }
@@ -91,7 +95,7 @@ final class Mirror {
         return bytes <= caller.connection().bytesMax;
     }
 
-    private void publish(long revision, List<Event> applied, EventStream stream) {
+    private void publish(long revision, List<Event> applied, ResumingWatch stream) {
         if (!fits()) {
             close();
             onFailure.accept(new EtcdException(
@@ -105,7 +109,7 @@ final class Mirror {
     }
 
     /** Applies the whole response, which may have thousands of revisions. */
-    private void apply(List<Event> first, EventStream stream) {
+    private void apply(List<Event> first, ResumingWatch stream) {
         List<Event> applied = new ArrayList<>();
         for (List<Event> ofRevision = first; ofRevision != null; ofRevision = stream.received.poll()) {
             for (Event event : ofRevision) {
@@ -146,7 +150,7 @@ final class Mirror {
     }
 
     private static long bytesOf(@Nullable KeyValue version) {
-        return version == null ? 0 : Messages.heapBytesOf(version);
+        return version == null ? 0 : ApiMessages.heapBytesOf(version);
     }
 
     /** Returns the failure to report if the first list is given up now. */

@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the item that is reported for a page. An item that equals the one before is left out
  */
 final class Observation<T> implements ItemSource<T> {
-    private final Caller caller;
+    private final ClientOperations caller;
     private final Query query;
     private final Function<Page, T> view;
-    private @Nullable Operation<?> step;
+    private @Nullable AsyncOperation<?> step;
     private @Nullable T reported;
     private long revision;
     private int generation;
 
-    Observation(Caller caller, Query query, Function<Page, T> view) {
+    Observation(ClientOperations caller, Query query, Function<Page, T> view) {
         this.caller = caller;
         this.query = query;
         this.view = view;
@@ -33,13 +33,13 @@ final class Observation<T> implements ItemSource<T> {
         if (reported == null || generation != caller.connection().generation()) {
             read(onItem, onFailure);
         } else {
-            step = EventStream.firstChange(caller, query.keys(), revision);
+            step = ResumingWatch.firstChange(caller, query.keys(), revision);
             step.start(changed -> read(onItem, onFailure), onFailure);
         }
     }
 
     private void read(Consumer<T> onItem, Consumer<EtcdException> onFailure) {
-        Operation<Page> reading = caller.range(query);
+        AsyncOperation<Page> reading = caller.range(query);
         step = reading;
         reading.start(
                 page -> {

@@ -26,18 +26,18 @@ final class RenewedLease implements Lease, Activity {
     /** This fraction of the TTL is left for the holder to notice the loss, and for clocks that differ in speed. */
     private static final int MARGIN_PARTS = 10;
 
-    private final Caller caller;
+    private final ClientOperations caller;
     private final Connection connection;
     private final long id;
     private final long ttlNanos;
-    private final Notice<Void> lost;
+    private final OneTimeEvent<Void> lost;
     private final CountDownLatch revoked = new CountDownLatch(1);
     private final ClientThread.Timer renewal;
     private final ClientThread.Timer expiry;
-    private final Deque<Operation<?>> renewals = new ArrayDeque<>(RENEWALS_PER_TTL);
+    private final Deque<AsyncOperation<?>> renewals = new ArrayDeque<>(RENEWALS_PER_TTL);
     private final List<Runnable> endActions = new ArrayList<>();
     private final Runnable ending = this::abort;
-    private @Nullable Operation<?> sequel;
+    private @Nullable AsyncOperation<?> sequel;
     private boolean ended;
 
     private enum State {
@@ -61,18 +61,18 @@ final class RenewedLease implements Lease, Activity {
     @GuardedBy("lock")
     private @Nullable Thread givenUpBy;
 
-    private RenewedLease(Caller caller, LeaseGrantResponse granted, long sentNanos) {
+    private RenewedLease(ClientOperations caller, LeaseGrantResponse granted, long sentNanos) {
         this.caller = caller;
         this.connection = caller.connection();
         this.id = granted.getID();
-        this.ttlNanos = Caller.nanosOf(Duration.ofSeconds(granted.getTTL()));
+        this.ttlNanos = ClientOperations.nanosOf(Duration.ofSeconds(granted.getTTL()));
         this.confirmedNanos = sentNanos;
-        this.lost = new Notice<>(connection);
+        this.lost = new OneTimeEvent<>(connection);
         this.renewal = connection.thread.newTimer(this::renew);
         this.expiry = connection.thread.newTimer(this::watchDeadline);
     }
 
-    static Operation<RenewedLease> grant(Caller caller) {
+    static AsyncOperation<RenewedLease> grant(ClientOperations caller) {
         Call<?, ?, LeaseGrantResponse> call = caller.grant(caller.sessionTtlSeconds());
         return call.map(granted -> {
             RenewedLease lease = new RenewedLease(caller, granted, call.sentNanos());
@@ -116,7 +116,7 @@ final class RenewedLease implements Lease, Activity {
         if (renewals.size() == RENEWALS_PER_TTL) {
             renewals.remove().cancel();
         }
-        Renewal next = new Renewal(caller.withTimeout(Duration.ofNanos(ttlNanos)), id);
+        RenewalCall next = new RenewalCall(caller.withTimeout(Duration.ofNanos(ttlNanos)), id);
         renewals.add(next);
         // A failure needs no action: either a later renewal succeeds, or the deadline passes.
         next.start(
@@ -166,7 +166,7 @@ final class RenewedLease implements Lease, Activity {
     }
 
     /** {@link #close} waits for this operation too. */
-    void afterRevocation(Operation<?> operation) {
+    void afterRevocation(AsyncOperation<?> operation) {
         sequel = operation;
     }
 
@@ -208,7 +208,7 @@ final class RenewedLease implements Lease, Activity {
             ended = true;
             renewal.cancel();
             expiry.cancel();
-            renewals.forEach(Operation::cancel);
+            renewals.forEach(AsyncOperation::cancel);
             connection.revocations.revoke(caller, id, sequel, revoked::countDown);
             endActions.forEach(Runnable::run);
         }
@@ -226,7 +226,8 @@ final class RenewedLease implements Lease, Activity {
         connection.thread.execute(ending);
         try {
             revoked.await(
-                    sinceNanos + Caller.nanosOf(caller.timeout()) - connection.thread.now(), TimeUnit.NANOSECONDS);
+                    sinceNanos + ClientOperations.nanosOf(caller.timeout()) - connection.thread.now(),
+                    TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             // The revocation goes on in the background.
             Thread.currentThread().interrupt();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * thread; the state is confined to the client thread.
  */
 final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
-    private final Caller caller;
+    private final ClientOperations caller;
     private final ItemSource<T> source;
     private final AtomicBoolean listening = new AtomicBoolean();
     private volatile boolean closed;
@@ -27,13 +27,13 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     private @Nullable T ready;
     private @Nullable EtcdException failure;
 
-    private SourceWatch(Caller caller, ItemSource<T> source) {
+    private SourceWatch(ClientOperations caller, ItemSource<T> source) {
         super(caller.connection());
         this.caller = caller;
         this.source = source;
     }
 
-    static <T> Watch<T> open(Caller caller, ItemSource<T> source) {
+    static <T> Watch<T> open(ClientOperations caller, ItemSource<T> source) {
         SourceWatch<T> watch = new SourceWatch<>(caller, source);
         caller.open(watch);
         return watch;
@@ -88,12 +88,12 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
 
     @Override
     public T take() throws InterruptedException {
-        return poll(Caller.FOREVER).orElseThrow();
+        return poll(ClientOperations.FOREVER).orElseThrow();
     }
 
     @Override
     public Optional<T> poll(Duration wait) throws InterruptedException {
-        return new Request<>(caller, new Poll(wait), Caller.FOREVER).awaitInterruptibly();
+        return new TimedOperation<>(caller, new Poll(wait), ClientOperations.FOREVER).awaitInterruptibly();
     }
 
     @Override
@@ -107,7 +107,7 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     }
 
     private void passNext(Consumer<? super T> listener) {
-        connection.thread.execute(() -> new Poll(Caller.FOREVER)
+        connection.thread.execute(() -> new Poll(ClientOperations.FOREVER)
                 .start(
                         item -> connection.callbacks.enqueue(
                                 caller.onExecutor(() -> pass(item.orElseThrow(), listener))),
@@ -139,12 +139,12 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     }
 
     /** Waits for one item. */
-    private final class Poll extends Operation<Optional<T>> {
+    private final class Poll extends AsyncOperation<Optional<T>> {
         private final ClientThread.Timer patience = connection.thread.newTimer(() -> succeed(Optional.empty()));
         private final long waitNanos;
 
         Poll(Duration wait) {
-            waitNanos = Caller.nanosOf(wait);
+            waitNanos = ClientOperations.nanosOf(wait);
         }
 
         @Override

@@ -20,7 +20,7 @@ abstract class StreamSource<Q, R, T> implements ItemSource<T>, Exchange.Handler<
     private @Nullable EtcdException failure;
     private boolean opened;
 
-    StreamSource(Caller caller, MethodDescriptor<Q, R> method, boolean requiresLeader) {
+    StreamSource(ClientOperations caller, MethodDescriptor<Q, R> method, boolean requiresLeader) {
         exchange = new Exchange<>(caller, method, requiresLeader, this);
     }
 

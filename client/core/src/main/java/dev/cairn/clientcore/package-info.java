@@ -1,6 +1,6 @@
 /**
- * Implements {@link dev.cairn.client} on a {@linkplain dev.cairn.clientcore.port transport}. Read {@code Request},
- * {@code Operation} and {@link dev.cairn.clientcore.Connection} first.
+ * Implements {@link dev.cairn.client} on a {@linkplain dev.cairn.clientcore.port transport}. Read {@code
+ * TimedOperation}, {@code AsyncOperation} and {@link dev.cairn.clientcore.Connection} first.
  *
  * <ol>
  *   <li>{@code etcd-client} owns the state: attempts, timeouts, renewals, queues of locks, watches. It never blocks,

@@ -115,7 +115,7 @@ final class Probe {
         Probe connect(MemberUrl url, Dialer.Route route, InetSocketAddress address);
     }
 
-    final Link link;
+    final MemberConnection link;
     final InetSocketAddress address;
     final long createdNanos;
     private final Network network;
@@ -136,7 +136,7 @@ final class Probe {
     private long sentNanos;
     private String token = "";
 
-    Probe(Link link, InetSocketAddress address, Network network, ClusterState cluster, Listener listener) {
+    Probe(MemberConnection link, InetSocketAddress address, Network network, ClusterState cluster, Listener listener) {
         this.link = link;
         this.address = address;
         this.createdNanos = network.nanoTime();
@@ -188,7 +188,7 @@ final class Probe {
 
     private void confirmed(MemberListResponse response) {
         if (link.isForeign(response.getHeader())) {
-            lose(Link.OTHER_CLUSTER);
+            lose(MemberConnection.OTHER_CLUSTER);
             return;
         }
         link.confirmQuorum();

@@ -3,7 +3,7 @@ package dev.cairn.remote;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.MessageLite;
 import dev.cairn.clientcore.port.CallStream;
-import dev.cairn.clientcore.port.Reply;
+import dev.cairn.clientcore.port.UndecodedResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
@@ -206,7 +206,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
     }
 
     /** A response that gRPC has already decoded, within the limit on its size. */
-    record Decoded<R>(R response) implements Reply<R> {
+    record Decoded<R>(R response) implements UndecodedResponse<R> {
         @Override
         public boolean isLong() {
             return response instanceof MessageLite message && message.getSerializedSize() > SHORT_BYTES_MAX;

@@ -7,7 +7,7 @@ import dev.cairn.clientcore.BlockingClient;
 import dev.cairn.clientcore.Connection;
 import dev.cairn.clientcore.port.Backoff;
 import dev.cairn.clientcore.port.Endpoint;
-import dev.cairn.clientcore.port.Endpoints;
+import dev.cairn.clientcore.port.EndpointChooser;
 import dev.cairn.crypto.tls.ApplicationTls;
 import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.Member;
@@ -41,9 +41,9 @@ import org.slf4j.LoggerFactory;
  * does better. If its own member recovers first, nothing has happened.
  * {@link TransportState} has the transitions.
  *
- * <p>The methods of {@link Endpoints} are for any thread. The state is confined to {@code etcd-io}.
+ * <p>The methods of {@link EndpointChooser} are for any thread. The state is confined to {@code etcd-io}.
  */
-public final class RemoteCluster implements Endpoints {
+public final class RemoteCluster implements EndpointChooser {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteCluster.class);
 
     private static final String UNANSWERED =
@@ -87,7 +87,7 @@ public final class RemoteCluster implements Endpoints {
 
     // These fields are reset when the cluster is replaced.
     private ClusterState cluster = new ClusterState(this::followRollback);
-    private Survey survey;
+    private EndpointProbe survey;
     private volatile List<MemberUrl> urls;
 
     private Runnable login = () -> {};
@@ -96,13 +96,13 @@ public final class RemoteCluster implements Endpoints {
     private boolean troubled;
     private int losses;
 
-    RemoteCluster(Settings settings, Network network, Function<Endpoints, Connection> engine) {
+    RemoteCluster(Settings settings, Network network, Function<EndpointChooser, Connection> engine) {
         this.settings = settings;
         this.network = network;
         this.urls = settings.endpoints();
         this.prefix = new KeyPrefix(new Namespace(ByteString.copyFrom(Keys.bytes(settings.keyPrefix()))));
         this.identity = new ClusterIdentity(settings.endpoints(), settings.clusterId());
-        this.survey = new Survey(network, events, identity);
+        this.survey = new EndpointProbe(network, events, identity);
         this.loginNanos = network.nanoTime();
         this.connection = engine.apply(this);
     }
@@ -114,8 +114,9 @@ public final class RemoteCluster implements Endpoints {
     public static EtcdClient connect(
             Settings settings, @Nullable String tlsServerName, UnaryOperator<BlockingClient> setup) {
         long heapBytes = Runtime.getRuntime().maxMemory();
-        Network network = new SocketNetwork(new Dialer(settings.tls(), tlsServerName, Link.RESPONSE_BYTES_MAX));
-        Function<Endpoints, Connection> engine =
+        Network network =
+                new SocketNetwork(new Dialer(settings.tls(), tlsServerName, MemberConnection.RESPONSE_BYTES_MAX));
+        Function<EndpointChooser, Connection> engine =
                 endpoints -> new Connection(endpoints, true, heapBytes, System::nanoTime, failure -> {});
         return new RemoteCluster(settings, network, engine).start(setup);
     }
@@ -266,7 +267,7 @@ public final class RemoteCluster implements Endpoints {
                 () -> LOG.warn("{}; this client's locks and leases are lost, and its watches end", why));
         step(Event.CLUSTER_REPLACED);
         survey.end();
-        survey = new Survey(network, events, identity);
+        survey = new EndpointProbe(network, events, identity);
         cluster = new ClusterState(this::followRollback);
         urls = settings.endpoints();
         problems.clear();
@@ -330,7 +331,8 @@ public final class RemoteCluster implements Endpoints {
 
         @Override
         public Probe connect(MemberUrl url, Dialer.Route route, InetSocketAddress address) {
-            Link link = new Link(url, network.open(url, route, address), network, cluster, prefix);
+            MemberConnection link =
+                    new MemberConnection(url, network.open(url, route, address), network, cluster, prefix);
             Probe probe = new Probe(link, address, network, cluster, this);
             probe.start();
             return probe;

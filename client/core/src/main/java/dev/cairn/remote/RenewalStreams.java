@@ -42,7 +42,7 @@ final class RenewalStreams {
     private static final Status NOT_REACHED =
             Status.UNAVAILABLE.withDescription("the renewal of another lease has ended the stream");
 
-    private final Link link;
+    private final MemberConnection link;
     private final Network network;
 
     /** The renewals that are not sent yet, by their token, which is a property of the stream. */
@@ -50,7 +50,7 @@ final class RenewalStreams {
 
     private final Set<Batch> open = new HashSet<>();
 
-    RenewalStreams(Link link, Network network) {
+    RenewalStreams(MemberConnection link, Network network) {
         this.link = link;
         this.network = network;
     }

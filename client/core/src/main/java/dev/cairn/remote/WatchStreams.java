@@ -19,11 +19,11 @@ final class WatchStreams {
     /** A watch gets a stream beyond this number only if no stream has its token, which is a property of the stream. */
     private static final int STREAMS = 32;
 
-    private final Link link;
+    private final MemberConnection link;
     private final Network network;
-    private final List<WatchStream> streams = new ArrayList<>();
+    private final List<RemoteWatchStream> streams = new ArrayList<>();
 
-    WatchStreams(Link link, Network network) {
+    WatchStreams(MemberConnection link, Network network) {
         this.link = link;
         this.network = network;
     }
@@ -31,22 +31,22 @@ final class WatchStreams {
     /** The caller sees the watch as a stream of its own, on which it may request progress. */
     CallStream<WatchRequest> start(
             Metadata headers, WatchRequest creation, CallStream.Listener<WatchResponse> listener) {
-        Watcher watcher = new Watcher(network, creation, listener);
+        RemoteWatcher watcher = new RemoteWatcher(network, creation, listener);
         network.execute(() ->
                 streamFor(headers, creation.getCreateRequest().getFragment()).add(watcher));
         return watcher;
     }
 
-    private WatchStream streamFor(Metadata headers, boolean fragments) {
+    private RemoteWatchStream streamFor(Metadata headers, boolean fragments) {
         streams.removeIf(stream -> stream.size() == 0);
         String token = Headers.tokenOf(headers);
-        Optional<WatchStream> shared = streams.size() < STREAMS
+        Optional<RemoteWatchStream> shared = streams.size() < STREAMS
                 ? Optional.empty()
                 : streams.stream()
                         .filter(stream -> stream.suits(token, fragments))
-                        .min(Comparator.comparingInt(WatchStream::size));
+                        .min(Comparator.comparingInt(RemoteWatchStream::size));
         return shared.orElseGet(() -> {
-            WatchStream added = new WatchStream(link, network, headers, fragments);
+            RemoteWatchStream added = new RemoteWatchStream(link, network, headers, fragments);
             streams.add(added);
             return added;
         });

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.clientcore.port.Endpoint;
-import dev.cairn.clientcore.port.Endpoints;
+import dev.cairn.clientcore.port.EndpointChooser;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ScopeTest {
     private final AtomicBoolean disconnected = new AtomicBoolean();
 
-    private final Endpoints unreachable = new Endpoints() {
+    private final EndpointChooser unreachable = new EndpointChooser() {
         @Override
         public Optional<Endpoint> current() {
             return Optional.empty();

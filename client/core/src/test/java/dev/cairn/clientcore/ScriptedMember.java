@@ -2,8 +2,8 @@ package dev.cairn.clientcore;
 
 import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.clientcore.port.Endpoint;
-import dev.cairn.clientcore.port.Endpoints;
-import dev.cairn.clientcore.port.Reply;
+import dev.cairn.clientcore.port.EndpointChooser;
+import dev.cairn.clientcore.port.UndecodedResponse;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Queue;
 
 /** A member whose responses a test gives one by one, and a client of it. One thread, and virtual time. */
-final class ScriptedMember implements Endpoints, Endpoint {
+final class ScriptedMember implements EndpointChooser, Endpoint {
     private record Open(Object request, CallStream.Listener<Object> listener) {}
 
     private final Queue<Open> open = new ArrayDeque<>();
@@ -117,7 +117,7 @@ final class ScriptedMember implements Endpoints, Endpoint {
         return Duration.ofSeconds(1);
     }
 
-    private record Ready(Object response) implements Reply<Object> {
+    private record Ready(Object response) implements UndecodedResponse<Object> {
         @Override
         public boolean isLong() {
             return false;

@@ -2,7 +2,7 @@ package dev.cairn.clientcore;
 
 import dev.cairn.client.KeptKey;
 import dev.cairn.client.Lock;
-import dev.cairn.clientcore.port.Endpoints;
+import dev.cairn.clientcore.port.EndpointChooser;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 public final class SimulatedEngine {
     private SimulatedEngine() {}
 
-    public static Connection create(Endpoints endpoints, LongSupplier clock, Executor callbacks) {
+    public static Connection create(EndpointChooser endpoints, LongSupplier clock, Executor callbacks) {
         Consumer<Throwable> onFailure = failure -> callbacks.execute(() -> {
             throw new AssertionError("the engine has failed", failure);
         });

@@ -28,21 +28,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real {@link Link} of a remote client, to a member without sockets that answers renewals and watches. The
- * controlled schedules use it. Its state is confined to the loop, which stands for {@code etcd-io}.
+ * The real {@link MemberConnection} of a remote client, to a member without sockets that answers renewals and watches.
+ * The controlled schedules use it. Its state is confined to the loop, which stands for {@code etcd-io}.
  */
 public final class LoopbackLink {
     /** Each watch gets this many responses. Their revisions count up from the one that it has asked for. */
     public static final int WATCH_RESPONSES = 3;
 
     private final Executor loop;
-    private final Link link;
+    private final MemberConnection link;
     private final List<MemberCall<?, ?>> calls = new ArrayList<>();
 
     public LoopbackLink(Executor loop) {
         this.loop = loop;
         KeyPrefix prefix = new KeyPrefix(new Namespace(ByteString.EMPTY));
-        link = new Link(
+        link = new MemberConnection(
                 new MemberUrl(false, "etcd", 1),
                 new MemberChannel(),
                 new LoopNetwork(),

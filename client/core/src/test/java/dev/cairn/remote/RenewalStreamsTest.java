@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.clientcore.port.Headers;
-import dev.cairn.clientcore.port.Reply;
+import dev.cairn.clientcore.port.UndecodedResponse;
 import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -26,7 +26,7 @@ class RenewalStreamsTest {
     private final SimNetwork network = new SimNetwork(new Random(1));
     private final List<String> outcomes = new ArrayList<>();
     private SimChannel channel;
-    private Link link;
+    private MemberConnection link;
 
     /** The link knows no cluster ID, like one to a gRPC proxy. */
     @BeforeEach
@@ -35,7 +35,8 @@ class RenewalStreamsTest {
         member.become(SimMember.Mode.FROZEN);
         channel = new SimChannel(network, member, new MeteredAddress(network.listen(() -> member)));
         KeyPrefix prefix = new KeyPrefix(new Namespace(ByteString.EMPTY));
-        link = new Link(new MemberUrl(false, "etcd", 1), channel, network, new ClusterState(rolledBack -> {}), prefix);
+        link = new MemberConnection(
+                new MemberUrl(false, "etcd", 1), channel, network, new ClusterState(rolledBack -> {}), prefix);
     }
 
     private CallStream<?> start(long lease, String token) {
@@ -48,7 +49,7 @@ class RenewalStreamsTest {
                 true,
                 new CallStream.Listener<>() {
                     @Override
-                    public void onReply(Reply<LeaseKeepAliveResponse> reply) {
+                    public void onReply(UndecodedResponse<LeaseKeepAliveResponse> reply) {
                         assertThat(reply.read(Long.MAX_VALUE).getID()).isEqualTo(lease);
                     }
 

@@ -43,7 +43,7 @@ public class EmbeddedEtcd implements AutoCloseable {
     /** Starts a cluster, as {@link Builder#start} does. For the libraries that adapt it to test frameworks. */
     protected EmbeddedEtcd(Builder builder) {
         Platform.checkLogging();
-        Settings settings = builder.settings();
+        BuilderSettings settings = builder.settings();
         cluster = LocalCluster.start(settings);
         clock = new EtcdClock(cluster);
         seed = settings.seed();
@@ -278,7 +278,7 @@ public class EmbeddedEtcd implements AutoCloseable {
          * @param name without dashes, such as {@code quota-backend-bytes}
          */
         public Builder option(String name, String value) {
-            options.put(Flags.checkedName(name), Objects.requireNonNull(value, "value"));
+            options.put(MemberOptions.checkedName(name), Objects.requireNonNull(value, "value"));
             return this;
         }
 
@@ -286,7 +286,7 @@ public class EmbeddedEtcd implements AutoCloseable {
         public Builder option(int member, String name, String value) {
             memberOptions
                     .computeIfAbsent(member, index -> new LinkedHashMap<>())
-                    .put(Flags.checkedName(name), Objects.requireNonNull(value, "value"));
+                    .put(MemberOptions.checkedName(name), Objects.requireNonNull(value, "value"));
             return this;
         }
 
@@ -318,7 +318,7 @@ public class EmbeddedEtcd implements AutoCloseable {
             return new EmbeddedEtcd(this);
         }
 
-        private Settings settings() {
+        private BuilderSettings settings() {
             for (int index : memberOptions.keySet()) {
                 if (index < 0 || index >= members) {
                     throw new EmbeddedEtcdException(
@@ -332,7 +332,7 @@ public class EmbeddedEtcd implements AutoCloseable {
                 own.putAll(memberOptions.getOrDefault(index, Map.of()));
                 merged.add(own);
             }
-            return new Settings(
+            return new BuilderSettings(
                     merged,
                     dataDirectory,
                     seed == null ? ThreadLocalRandom.current().nextLong() : seed,

@@ -33,7 +33,7 @@ public final class EtcdMember {
     /** The latest run. Written under the cluster's lock. */
     private volatile @Nullable MemberRun run;
 
-    EtcdMember(LocalCluster cluster, Settings settings, int index, long seed) {
+    EtcdMember(LocalCluster cluster, BuilderSettings settings, int index, long seed) {
         this.cluster = cluster;
         this.index = index;
         this.random = new Random(seed);

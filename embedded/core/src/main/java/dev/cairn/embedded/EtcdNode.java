@@ -97,7 +97,7 @@ public final class EtcdNode implements AutoCloseable {
 
     private static List<URI> uris(List<String> urls) {
         return urls.stream()
-                .filter(url -> !Flags.isNominal(url))
+                .filter(url -> !MemberOptions.isNominal(url))
                 .map(URI::create)
                 .toList();
     }
@@ -304,7 +304,7 @@ public final class EtcdNode implements AutoCloseable {
          * @param name without dashes, such as {@code election-timeout}
          */
         public Builder option(String name, String value) {
-            options.put(Flags.checkedName(name), Objects.requireNonNull(value, "value"));
+            options.put(MemberOptions.checkedName(name), Objects.requireNonNull(value, "value"));
             return this;
         }
 

@@ -42,7 +42,7 @@ final class LocalCluster {
     /** Long enough for an election that is under way, which another campaign would disturb. */
     private static final long CAMPAIGN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    private final Settings settings;
+    private final BuilderSettings settings;
     private final List<EtcdMember> members = new CopyOnWriteArrayList<>();
     private final LocalNetwork network = new LocalNetwork();
     private final VirtualClock clock = new VirtualClock(System::nanoTime, 1, 0);
@@ -59,7 +59,7 @@ final class LocalCluster {
     /** Set before the lock is taken for closing. It ends the wait of the lock's holder. */
     private volatile boolean closing;
 
-    private LocalCluster(Settings settings) {
+    private LocalCluster(BuilderSettings settings) {
         this.settings = settings;
         this.random = new SplittableRandom(settings.seed()).split();
         this.firstLeader = random.nextInt(settings.options().size());
@@ -69,7 +69,7 @@ final class LocalCluster {
                 this::port, settings.options().size() > 1, settings.heapBytes(), System::nanoTime, failure -> {});
     }
 
-    static LocalCluster start(Settings settings) {
+    static LocalCluster start(BuilderSettings settings) {
         LocalCluster cluster = new LocalCluster(settings);
         try {
             cluster.run(cluster::startMembers);

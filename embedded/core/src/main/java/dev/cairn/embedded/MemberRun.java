@@ -145,8 +145,8 @@ final class MemberRun {
         List<String> given = EtcdUrl.texts(config.initialAdvertisePeerUrls());
         List<Member> members = server().cluster().view().members();
         if (members.size() != 1
-                || given.stream().anyMatch(Flags::isNominal)
-                || !members.get(0).peerUrls().stream().allMatch(Flags::isNominal)) {
+                || given.stream().anyMatch(MemberOptions::isNominal)
+                || !members.get(0).peerUrls().stream().allMatch(MemberOptions::isNominal)) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> adopted = new CompletableFuture<>();

@@ -34,17 +34,17 @@ final class NodeSettings {
     private NodeSettings() {}
 
     static ServerConfig config(Map<String, String> given, Path dataDirectory, long heapBytes) {
-        Flags.checkAllowed(given);
+        MemberOptions.checkAllowed(given);
         Map<String, String> flags = new LinkedHashMap<>(given);
         flags.put("data-dir", dataDirectory.toString());
         if (!flags.containsKey("auto-compaction-mode")) {
             // Otherwise the history of locks alone would fill the store.
             flags.putIfAbsent("auto-compaction-retention", "1h");
         }
-        boolean hasPeers = !Collections.disjoint(flags.keySet(), Flags.CLUSTERING);
+        boolean hasPeers = !Collections.disjoint(flags.keySet(), MemberOptions.CLUSTERING);
         if (!hasPeers) {
-            flags.put("initial-advertise-peer-urls", Flags.nominalPeerUrl(flags, 0));
-            flags.put("listen-peer-urls", Flags.scheme(flags, "peer-") + UNUSED_ADDRESS);
+            flags.put("initial-advertise-peer-urls", MemberOptions.nominalPeerUrl(flags, 0));
+            flags.put("listen-peer-urls", MemberOptions.scheme(flags, "peer-") + UNUSED_ADDRESS);
         } else if (flags.containsKey("initial-cluster")) {
             flags.computeIfAbsent("initial-advertise-peer-urls", name -> ownPeerUrls(given));
         }
@@ -55,8 +55,10 @@ final class NodeSettings {
         flags.putIfAbsent("advertise-client-urls", flags.getOrDefault("listen-client-urls", NO_CLIENT_PORT));
         flags.putIfAbsent(
                 "listen-client-urls",
-                hasClients ? listenUrls(flags.get("advertise-client-urls")) : Flags.scheme(flags, "") + UNUSED_ADDRESS);
-        ServerConfig config = Flags.parse(flags, heapBytes);
+                hasClients
+                        ? listenUrls(flags.get("advertise-client-urls"))
+                        : MemberOptions.scheme(flags, "") + UNUSED_ADDRESS);
+        ServerConfig config = MemberOptions.parse(flags, heapBytes);
         config = hasClients ? config : config.withoutClientPort();
         return hasPeers ? config : config.withoutPeerPort();
     }

@@ -2,7 +2,7 @@ package dev.cairn.embedded;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.clientcore.Connection;
-import dev.cairn.clientcore.Notice;
+import dev.cairn.clientcore.OneTimeEvent;
 import dev.cairn.clientcore.StateListeners;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.gotext.GoErrors;
@@ -51,8 +51,8 @@ final class NodeSupervisor {
     final MemberMetrics metrics;
     final Connection connection;
     final StateListeners leadership;
-    final Notice<Void> ready;
-    final Notice<Throwable> failure;
+    final OneTimeEvent<Void> ready;
+    final OneTimeEvent<Throwable> failure;
 
     private final ServerConfig config;
     private final DirectoryClaim claim;
@@ -86,8 +86,8 @@ final class NodeSupervisor {
         connection.setStarting(true);
         metrics = new MemberMetrics(connection::notifyListener);
         leadership = new StateListeners(connection, this::isLeader);
-        ready = new Notice<>(connection);
-        failure = new Notice<>(connection);
+        ready = new OneTimeEvent<>(connection);
+        failure = new OneTimeEvent<>(connection);
     }
 
     /** Returns when the ports are bound and the data is open, or a repair has begun, or after {@link #START_LIMIT}. */

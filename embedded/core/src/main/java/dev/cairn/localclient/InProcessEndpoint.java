@@ -2,10 +2,10 @@ package dev.cairn.localclient;
 
 import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.clientcore.port.Endpoint;
-import dev.cairn.clientcore.port.Reply;
+import dev.cairn.clientcore.port.UndecodedResponse;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.EtcdError;
-import dev.cairn.transport.calls.Response;
+import dev.cairn.transport.calls.SentResponse;
 import dev.cairn.transport.inprocess.ClientStream;
 import dev.cairn.transport.inprocess.InProcessPort;
 import io.grpc.Metadata;
@@ -35,7 +35,7 @@ public record InProcessEndpoint(InProcessPort port, Consumer<Runnable> quorumChe
             CallStream.Listener<R> listener) {
         return new Stream<>(port.start(method, headers, request, new ClientStream.Listener<R>() {
             @Override
-            public void onResponse(Response<R> response) {
+            public void onResponse(SentResponse<R> response) {
                 listener.onReply(new StoredReply<>(response));
             }
 
@@ -85,7 +85,7 @@ public record InProcessEndpoint(InProcessPort port, Consumer<Runnable> quorumChe
         }
     }
 
-    private record StoredReply<R>(Response<R> response) implements Reply<R> {
+    private record StoredReply<R>(SentResponse<R> response) implements UndecodedResponse<R> {
         @Override
         public boolean isLong() {
             return response.isLong();

@@ -19,7 +19,7 @@ import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
 import dev.cairn.clientcore.BlockingClient;
 import dev.cairn.clientcore.Connection;
-import dev.cairn.clientcore.port.Endpoints;
+import dev.cairn.clientcore.port.EndpointChooser;
 import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.time.Duration;
@@ -139,7 +139,7 @@ class CallbacksTest {
         OutOfMemoryError error = new OutOfMemoryError();
         AtomicBoolean full = new AtomicBoolean();
         CompletableFuture<Throwable> reported = new CompletableFuture<>();
-        Endpoints member = () -> {
+        EndpointChooser member = () -> {
             if (full.getAndSet(false)) {
                 throw error;
             }

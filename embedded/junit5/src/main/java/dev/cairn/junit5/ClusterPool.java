@@ -66,7 +66,8 @@ final class ClusterPool implements ClosedWithContext {
         EmbeddedEtcd.Builder builder = EmbeddedEtcd.builder().members(settings.members());
         Arrays.stream(settings.seed()).forEach(builder::seed);
         return new Loan(
-                settings, Flags.addTo(builder, List.of(settings.options())).start());
+                settings,
+                AnnotationFlags.addTo(builder, List.of(settings.options())).start());
     }
 
     @Override

@@ -237,7 +237,7 @@ public final class EtcdClusterExtension
                     etcd.option(index, "key-file", resourceFile("ssl/cert/" + member + "-key.pem"));
                 }
             }
-            return new EtcdClusterExtension(Flags.addTo(etcd, arguments), name);
+            return new EtcdClusterExtension(AnnotationFlags.addTo(etcd, arguments), name);
         }
 
         private Builder withoutEffect(String call) {

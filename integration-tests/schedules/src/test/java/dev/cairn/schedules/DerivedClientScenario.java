@@ -11,7 +11,7 @@ import dev.cairn.client.Query;
 import dev.cairn.clientcore.BlockingClient;
 import dev.cairn.clientcore.Connection;
 import dev.cairn.clientcore.port.Endpoint;
-import dev.cairn.clientcore.port.Endpoints;
+import dev.cairn.clientcore.port.EndpointChooser;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
@@ -91,7 +91,7 @@ final class DerivedClientScenario {
     }
 
     /** Closing has an effect only on a remote client. */
-    private record Remote(Endpoint member) implements Endpoints {
+    private record Remote(Endpoint member) implements EndpointChooser {
         @Override
         public Optional<Endpoint> current() {
             return Optional.of(member);

@@ -6,7 +6,7 @@ import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.transport.calls.CallAttributes;
-import dev.cairn.transport.calls.Response;
+import dev.cairn.transport.calls.SentResponse;
 import dev.cairn.transport.inprocess.ClientStream;
 import dev.cairn.transport.inprocess.InProcessPort;
 import io.grpc.Metadata;
@@ -101,7 +101,7 @@ final class InProcessScenario {
         }
 
         @Override
-        public void onResponse(Response<PutResponse> response) {
+        public void onResponse(SentResponse<PutResponse> response) {
             response.discard();
         }
 

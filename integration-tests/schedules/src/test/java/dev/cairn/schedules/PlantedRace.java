@@ -227,7 +227,7 @@ enum PlantedRace {
             "closed client's work|keys left|on Fray",
             new Edit(Sources.CLIENT + "Connection.java", "closed || scope.isClosed()", "closed"),
             new Edit(
-                    Sources.CLIENT + "Caller.java",
+                    Sources.CLIENT + "ClientOperations.java",
                     "() -> connection.start(activity, scope)",
                     "scope.isClosed() ? activity::abort : () -> connection.start(activity, scope)")),
 
@@ -247,7 +247,7 @@ enum PlantedRace {
             1,
             "ends of a call",
             new Edit(
-                    Sources.REMOTE + "Watcher.java",
+                    Sources.REMOTE + "RemoteWatcher.java",
                     "public void cancel() {",
                     "public void cancel() { if (stream == null && ending == null) { return; }"));
 

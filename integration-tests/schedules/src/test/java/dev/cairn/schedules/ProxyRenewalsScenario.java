@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cairn.proxy.rpc.Caller;
+import dev.cairn.proxy.rpc.ProxiedCaller;
 import dev.cairn.proxy.rpc.Renewals;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -44,11 +44,11 @@ final class ProxyRenewalsScenario {
             long lease = schedule.below(LEASES);
             ExecutorService client = clients.get(schedule.below(clients.size()));
             if (schedule.oneIn(4)) {
-                client.execute(
-                        () -> renewals.renew(Caller.NOBODY, lease, request).run());
+                client.execute(() ->
+                        renewals.renew(ProxiedCaller.NOBODY, lease, request).run());
             } else {
                 kept.add(request);
-                client.execute(() -> renewals.renew(Caller.NOBODY, lease, request));
+                client.execute(() -> renewals.renew(ProxiedCaller.NOBODY, lease, request));
             }
         }
         schedule.awaitIdle();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.clientcore.port.Headers;
-import dev.cairn.clientcore.port.Reply;
+import dev.cairn.clientcore.port.UndecodedResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
@@ -120,7 +120,7 @@ final class SharedStreamsScenario {
         }
 
         @Override
-        public void onReply(Reply<R> reply) {
+        public void onReply(UndecodedResponse<R> reply) {
             responses.add(Optional.of(reply.read(Long.MAX_VALUE)));
         }
 

@@ -78,7 +78,7 @@ class WallClockTest {
             "the expiration of v2 keys, which is a date in that API",
             List.of("SystemClocks", "ExpiredDirectorySweep", "KeysApi", "WaitRequest", "WriteRequest"),
             "events that are compared between members",
-            List.of("SelfObserver", "Timeline", "Replacements", "RepairRules"),
+            List.of("SelfObserver", "MetricsHistory", "Replacements", "RepairRules"),
             "a number that differs between starts",
             List.of("ServerEnvironment", "Replication", "Reconfiguration"));
 

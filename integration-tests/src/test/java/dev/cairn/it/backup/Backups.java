@@ -5,7 +5,7 @@ import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.Selection;
+import dev.cairn.backup.remote.BranchChoice;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
@@ -44,7 +44,7 @@ public final class Backups {
         return open().branches().get(0).files().fulls();
     }
 
-    public Selection open() throws IOException {
+    public BranchChoice open() throws IOException {
         return BackupSource.of(directory, null).open(directory, WorkProgress.UNSEEN);
     }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.snapshot.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -191,8 +191,8 @@ class BucketBackupTest {
 
         // The link of a restored cluster that is far ahead of the date.
         long ahead = RevisionBump.FIRST_MAX / 1000;
-        Link link = new Link(Link.Kind.RESTORED, Link.directoryOf(1, 1), Instant.now(), ahead);
-        s3.put("seeded/" + Link.directoryOf(2, 2) + "/archive/" + link.name(), key);
+        BackupLink link = new BackupLink(BackupLink.Kind.RESTORED, BackupLink.directoryOf(1, 1), Instant.now(), ahead);
+        s3.put("seeded/" + BackupLink.directoryOf(2, 2) + "/archive/" + link.name(), key);
         String restored = seed(s3.list(old + "/").get(0), key).success();
         assertThat(Long.parseLong(find(restored, "at revision (\\d+)"))).isGreaterThan(ahead);
     }

@@ -12,7 +12,7 @@ import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.directory.StoppedMember;
-import dev.cairn.storage.quorum.Examination;
+import dev.cairn.storage.quorum.DirectoryInspection;
 import dev.cairn.storage.quorum.QuorumRecovery;
 import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.testing.Ports;
@@ -126,7 +126,7 @@ class RecoverFilesTest {
             }
         };
         try (StoppedMember member = StoppedMember.open(data, Optional.of(wal), LIMIT)) {
-            new QuorumRecovery(member, Examination.of(data, member, false, crash), crash)
+            new QuorumRecovery(member, DirectoryInspection.of(data, member, false, crash), crash)
                     .run("default", List.of(original.peerUrl()), 1_000_000_000);
             return true;
         } catch (CancellationException e) {

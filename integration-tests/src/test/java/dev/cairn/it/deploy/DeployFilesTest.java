@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.config.CommandLine;
-import dev.cairn.config.Notice;
+import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.it.process.Command;
@@ -49,7 +49,7 @@ class DeployFilesTest {
         Outcome outcome = CommandLine.read(arguments, environment);
         assertThat(outcome).as("%s", outcome).isInstanceOf(Outcome.Start.class);
         ServerConfig config = ((Outcome.Start) outcome).config();
-        assertThat(config.notices().stream().map(Notice::message))
+        assertThat(config.notices().stream().map(ConfigNotice::message))
                 .doesNotContain("unrecognized environment variable", "option is accepted, but has no effect");
         return config;
     }

@@ -3,7 +3,7 @@ package dev.cairn.it.flags;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cairn.config.CommandLine;
-import dev.cairn.config.Notice;
+import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.Outcome;
 import dev.cairn.it.process.Command;
 import java.nio.file.Path;
@@ -53,13 +53,13 @@ record Ending(int exit, List<String> causes) {
             return null;
         }
         List<String> causes = new ArrayList<>(causes(exit.stderr()));
-        for (Notice notice : exit.notices()) {
+        for (ConfigNotice notice : exit.notices()) {
             String error = notice.fields().stream()
                     .filter(field -> field.key().equals("error"))
                     .map(field -> ": " + field.value())
                     .findFirst()
                     .orElse("");
-            if (notice.severity() != Notice.Severity.INFO && !error.isEmpty()) {
+            if (notice.severity() != ConfigNotice.Severity.INFO && !error.isEmpty()) {
                 causes.add(notice.message() + error);
             }
         }

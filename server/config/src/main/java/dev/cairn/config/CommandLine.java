@@ -23,7 +23,7 @@ public final class CommandLine {
 
     private final List<String> arguments;
     private final Map<String, String> environment;
-    private final List<Notice> notices = new ArrayList<>();
+    private final List<ConfigNotice> notices = new ArrayList<>();
     private final Values values = new Values();
 
     /** The path of the configuration file, for error messages; empty if none is used. */
@@ -82,7 +82,7 @@ public final class CommandLine {
         } catch (ConfigException e) {
             return failed(e.getMessage());
         }
-        notices.add(Notice.info(
+        notices.add(ConfigNotice.info(
                 "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
                 "path",
                 file));
@@ -99,8 +99,9 @@ public final class CommandLine {
         String variable = SavedText.ofVariable(environment.getOrDefault(state.environmentName(), ""));
         if (!fromFile.isChanged(state) && (values.isChanged(state) || variable.equals("existing"))) {
             fromFile.put(state, "existing");
-            notices.add(Notice.info("a flag or a variable sets initial-cluster-state to existing, which overrides the"
-                    + " configuration file; this member founds no cluster"));
+            notices.add(
+                    ConfigNotice.info("a flag or a variable sets initial-cluster-state to existing, which overrides the"
+                            + " configuration file; this member founds no cluster"));
         }
     }
 
@@ -116,8 +117,8 @@ public final class CommandLine {
             if (!Validation.ADVERTISE_MISSING.equals(e.getMessage())) {
                 return exit;
             }
-            List<Notice> more = new ArrayList<>(exit.notices());
-            more.add(Notice.warn("advertise client URLs are not set", "error", e.getMessage()));
+            List<ConfigNotice> more = new ArrayList<>(exit.notices());
+            more.add(ConfigNotice.warn("advertise client URLs are not set", "error", e.getMessage()));
             return new Outcome.Exit(exit.status(), exit.stdout(), exit.stderr(), more);
         }
         notices.add(running());
@@ -125,7 +126,7 @@ public final class CommandLine {
             Validation.checkAtStart(given);
             TlsProtections.check(given, source);
         } catch (ConfigException e) {
-            notices.add(Notice.fatal("failed to start", "error", e.getMessage()));
+            notices.add(ConfigNotice.fatal("failed to start", "error", e.getMessage()));
             return new Outcome.Exit(1, "", "", notices);
         }
         Validation.addDefaultNotices(given, source, notices);
@@ -134,16 +135,16 @@ public final class CommandLine {
     }
 
     private Outcome.Exit failed(String reason) {
-        List<Notice> lines = new ArrayList<>(notices);
+        List<ConfigNotice> lines = new ArrayList<>(notices);
         lines.add(running());
         lines.add(
                 configFile.isEmpty()
-                        ? Notice.warn("failed to verify flags", "error", reason)
-                        : Notice.warn("failed to verify flags", "error", reason, "path", configFile));
+                        ? ConfigNotice.warn("failed to verify flags", "error", reason)
+                        : ConfigNotice.warn("failed to verify flags", "error", reason, "path", configFile));
         return new Outcome.Exit(1, "", "", lines);
     }
 
-    private Notice running() {
+    private ConfigNotice running() {
         List<String> args = new ArrayList<>(arguments.size() + 1);
         args.add("etcd");
         Option<?> awaitsValue = null;
@@ -161,7 +162,7 @@ public final class CommandLine {
                 awaitsValue = option == null || option.kind.standsAlone() ? null : option;
             }
         }
-        return Notice.info(Notice.RUNNING, "args", args);
+        return ConfigNotice.info(ConfigNotice.RUNNING, "args", args);
     }
 
     /** Not an error: the usage text was requested. */
@@ -248,7 +249,7 @@ public final class CommandLine {
         unknown.remove(Options.CONFIG_FILE.environmentName());
         String version = unknown.remove(Options.VERSION.environmentName());
         if (version != null) {
-            notices.add(Notice.warn(
+            notices.add(ConfigNotice.warn(
                     "cannot set special environment variable",
                     "key",
                     Options.VERSION.environmentName(),
@@ -270,7 +271,7 @@ public final class CommandLine {
             }
             unknown.remove(variable);
             if (values.isGiven(option)) {
-                List<Notice> lines = List.of(Notice.fatal(
+                List<ConfigNotice> lines = List.of(ConfigNotice.fatal(
                         "conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))",
                         "environment-variable",
                         variable));
@@ -279,14 +280,14 @@ public final class CommandLine {
             try {
                 text = SavedText.choose(option, written, text, notices);
                 values.put(option, option.parse(text));
-                notices.add(Notice.info(
+                notices.add(ConfigNotice.info(
                         "recognized and used environment variable",
                         "variable-name",
                         variable,
                         "variable-value",
                         shown(option, text)));
                 if (text.contains(" #")) {
-                    notices.add(Notice.warn(
+                    notices.add(ConfigNotice.warn(
                             "environment variable may hold a comment; put comments on separate lines",
                             "variable-name",
                             variable));
@@ -300,7 +301,7 @@ public final class CommandLine {
         }
         for (Map.Entry<String, String> entry : unknown.entrySet()) {
             // Nothing tells whether the value is a secret, as that of ETCD_ROOT_PASSWORD is.
-            notices.add(Notice.warn(
+            notices.add(ConfigNotice.warn(
                     "unrecognized environment variable",
                     "environment-variable",
                     entry.getKey() + (entry.getValue().isEmpty() ? "=" : "=***")));

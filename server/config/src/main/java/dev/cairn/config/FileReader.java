@@ -60,7 +60,7 @@ final class FileReader {
         }
     }
 
-    static void read(String path, Values into, List<Notice> notices) throws ConfigException, BadUrl {
+    static void read(String path, Values into, List<ConfigNotice> notices) throws ConfigException, BadUrl {
         List<Map<?, ?>> dropped = new ArrayList<>();
         Object document = parse(path, notices, dropped);
         if (document instanceof Map<?, ?> map) {
@@ -97,7 +97,8 @@ final class FileReader {
         }
     }
 
-    private static Object parse(String path, List<Notice> notices, List<Map<?, ?>> dropped) throws ConfigException {
+    private static Object parse(String path, List<ConfigNotice> notices, List<Map<?, ?>> dropped)
+            throws ConfigException {
         SavedText.Decoded file;
         try {
             Path place = Path.of(path);
@@ -112,13 +113,14 @@ final class FileReader {
             throw new ConfigException("read " + path + ": " + e.getMessage());
         }
         if (file.guessed()) {
-            notices.add(Notice.warn("the configuration file is not UTF-8 and is read as Windows-1252", "path", path));
+            notices.add(
+                    ConfigNotice.warn("the configuration file is not UTF-8 and is read as Windows-1252", "path", path));
         }
         List<String> ignored = new ArrayList<>();
         Object document = YamlDocument.parse(file.text(), FILE_BYTES_MAX, ignored::add, dropped::add);
         ignored.stream()
                 .limit(UnknownKeys.WARNINGS_MAX)
-                .forEach(part -> notices.add(Notice.warn(
+                .forEach(part -> notices.add(ConfigNotice.warn(
                         "ignored a part of the configuration file, as etcd does", "path", path, "part", part)));
         return document;
     }
@@ -149,7 +151,7 @@ final class FileReader {
         return found;
     }
 
-    private static Object cleaned(Option<?> option, Object value, List<Notice> notices) throws ConfigException {
+    private static Object cleaned(Option<?> option, Object value, List<ConfigNotice> notices) throws ConfigException {
         return value instanceof String text
                 ? SavedText.choose(option, text, SavedText.withoutTypographicQuotes(text), notices)
                 : value;

@@ -15,7 +15,7 @@ public sealed interface Outcome {
      * @param stderr text for standard error, printed before the notices
      * @param notices lines for the log
      */
-    record Exit(int status, String stdout, String stderr, List<Notice> notices) implements Outcome {
+    record Exit(int status, String stdout, String stderr, List<ConfigNotice> notices) implements Outcome {
         public Exit {
             notices = List.copyOf(notices);
         }

@@ -19,7 +19,7 @@ public final class ProxyVariables {
     private ProxyVariables() {}
 
     /** The warning for a member. Its own peer URLs tell whether its peers may be on other machines. */
-    static Optional<Notice> ofMember(Map<String, String> environment, ServerConfig config) {
+    static Optional<ConfigNotice> ofMember(Map<String, String> environment, ServerConfig config) {
         boolean discovers =
                 config.discovery().isPresent() || config.discoveryUrl().isPresent();
         boolean local = areLocal(EtcdUrl.texts(config.listenPeerUrls()))
@@ -28,7 +28,7 @@ public final class ProxyVariables {
     }
 
     /** The warning for a program that connects to these endpoints. */
-    public static Optional<Notice> ofClient(Map<String, String> environment, List<String> endpoints) {
+    public static Optional<ConfigNotice> ofClient(Map<String, String> environment, List<String> endpoints) {
         return areLocal(endpoints) ? Optional.empty() : notice(environment);
     }
 
@@ -37,7 +37,7 @@ public final class ProxyVariables {
     }
 
     /** Without the values, which may contain passwords. */
-    private static Optional<Notice> notice(Map<String, String> environment) {
+    private static Optional<ConfigNotice> notice(Map<String, String> environment) {
         List<String> set = NAMES.stream()
                 .filter(name -> !environment.getOrDefault(name, "").isEmpty())
                 .toList();
@@ -46,6 +46,6 @@ public final class ProxyVariables {
             return Optional.empty();
         }
         return Optional.of(
-                Notice.warn("proxy variables have no effect; connections are made directly", "variables", set));
+                ConfigNotice.warn("proxy variables have no effect; connections are made directly", "variables", set));
     }
 }

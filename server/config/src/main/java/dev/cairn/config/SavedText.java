@@ -62,7 +62,7 @@ final class SavedText {
      *
      * @throws ConfigException if both names exist
      */
-    static String choose(Option<?> option, String written, String cleaned, List<Notice> notices)
+    static String choose(Option<?> option, String written, String cleaned, List<ConfigNotice> notices)
             throws ConfigException {
         if (option.kind != Option.Kind.STRING) {
             return option.kind == Option.Kind.HOSTS || option.kind == Option.Kind.STRINGS
@@ -73,7 +73,7 @@ final class SavedText {
             return written;
         }
         if (!new File(written).exists()) {
-            notices.add(Notice.warn(
+            notices.add(ConfigNotice.warn(
                     "removed quotes or blanks around a value; etcd would keep them", "option", option.name));
             return cleaned;
         }

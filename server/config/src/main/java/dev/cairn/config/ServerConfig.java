@@ -32,17 +32,17 @@ public final class ServerConfig {
     private static final Duration SLOW_REQUEST_DEFAULT = Duration.ofMillis(300);
 
     private final Values values;
-    private final List<Notice> notices;
+    private final List<ConfigNotice> notices;
     private final FileSystem dataFiles;
 
     /** The memory budget of a member inside an application; 0 for a member that has its process to itself. */
     private final long budgetBytes;
 
-    ServerConfig(Values values, List<Notice> notices) {
+    ServerConfig(Values values, List<ConfigNotice> notices) {
         this(values, notices, FileSystems.getDefault(), 0);
     }
 
-    private ServerConfig(Values values, List<Notice> notices, FileSystem dataFiles, long budgetBytes) {
+    private ServerConfig(Values values, List<ConfigNotice> notices, FileSystem dataFiles, long budgetBytes) {
         this.budgetBytes = budgetBytes;
         this.dataFiles = dataFiles;
         this.values = values;
@@ -56,7 +56,7 @@ public final class ServerConfig {
 
     /** The same configuration for a member that shares its JVM, and takes this much of the heap for its own. */
     public ServerConfig embedded(long heapBytes) {
-        List<Notice> relevant = notices.stream()
+        List<ConfigNotice> relevant = notices.stream()
                 .filter(notice -> !notice.message().equals(Validation.SINGLE_PORT))
                 .toList();
         return new ServerConfig(values, relevant, dataFiles, heapBytes);
@@ -99,7 +99,7 @@ public final class ServerConfig {
     }
 
     /** Lines to log once the log is open: variables used, warnings, options without effect. */
-    public List<Notice> notices() {
+    public List<ConfigNotice> notices() {
         return notices;
     }
 

@@ -48,7 +48,11 @@ final class UnknownKeys {
 
     /** @param dropped the parts of the file that are not in the document */
     static void check(
-            String path, Map<?, ?> document, List<Map<?, ?>> dropped, IgnoredSettings ignored, List<Notice> notices)
+            String path,
+            Map<?, ?> document,
+            List<Map<?, ?>> dropped,
+            IgnoredSettings ignored,
+            List<ConfigNotice> notices)
             throws ConfigException {
         UnknownKeys keys = new UnknownKeys(path, ignored);
         keys.collect("", document);
@@ -167,11 +171,11 @@ final class UnknownKeys {
         return known.stream().anyMatch(each -> each.startsWith(key + "."));
     }
 
-    private Notice warning(String written) {
+    private ConfigNotice warning(String written) {
         String key = shortened(written);
         return nearest(key.toLowerCase(Locale.ROOT).replace('_', '-'))
-                .map(nearest -> Notice.warn(MESSAGE, "path", path, "key", key, "nearest-known-key", nearest))
-                .orElseGet(() -> Notice.warn(MESSAGE, "path", path, "key", key));
+                .map(nearest -> ConfigNotice.warn(MESSAGE, "path", path, "key", key, "nearest-known-key", nearest))
+                .orElseGet(() -> ConfigNotice.warn(MESSAGE, "path", path, "key", key));
     }
 
     /** The key of the flag with this name, or else a key that differs in half of the characters at most. */

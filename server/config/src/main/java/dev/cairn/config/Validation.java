@@ -41,7 +41,7 @@ final class Validation {
     private Validation() {}
 
     /** Checks in etcd's order, so that of several errors the same one is reported. */
-    static void check(Values values, Source source, List<Notice> notices) throws ConfigException {
+    static void check(Values values, Source source, List<ConfigNotice> notices) throws ConfigException {
         if (source == Source.COMMAND_LINE) {
             raise(Options.RAFT_READ_TIMEOUT, values, notices);
             raise(Options.RAFT_WRITE_TIMEOUT, values, notices);
@@ -59,7 +59,7 @@ final class Validation {
         bindable(values.get(Options.LISTEN_PEER_URLS));
         bindable(values.get(Options.LISTEN_CLIENT_URLS));
         if (values.get(Options.LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
-            notices.add(Notice.warn(SINGLE_PORT));
+            notices.add(ConfigNotice.warn(SINGLE_PORT));
         }
         bindable(values.get(Options.LISTEN_CLIENT_HTTP_URLS));
         bindable(values.get(Options.LISTEN_METRICS_URLS));
@@ -81,7 +81,7 @@ final class Validation {
         AuditSettings.of(values);
         v2Discovery(values, notices);
         if (values.get(Options.NAME).equals(Options.NAME.defaultValue())) {
-            notices.add(Notice.warn(
+            notices.add(ConfigNotice.warn(
                     "it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple members have the same default name",
                     "name",
                     Options.NAME.defaultValue()));
@@ -100,10 +100,10 @@ final class Validation {
      * Raises a timeout to its default. A shorter one would expire between the heartbeats of a peer that uses the
      * default.
      */
-    private static void raise(Option<Duration> option, Values values, List<Notice> notices) {
+    private static void raise(Option<Duration> option, Values values, List<ConfigNotice> notices) {
         if (values.get(option).compareTo(option.defaultValue()) < 0) {
             values.put(option, option.defaultValue());
-            notices.add(Notice.info(
+            notices.add(ConfigNotice.info(
                     option.name + " increased to minimum value: " + GoDuration.format(option.defaultValue())));
         }
     }
@@ -365,7 +365,7 @@ final class Validation {
         }
     }
 
-    private static void backups(Values values, List<Notice> notices) throws ConfigException {
+    private static void backups(Values values, List<ConfigNotice> notices) throws ConfigException {
         if (values.get(Options.BACKUP_DIR).isEmpty()) {
             if (values.get(Options.BACKUP_ARCHIVE)) {
                 throw new ConfigException("--backup-archive requires --backup-dir");
@@ -373,7 +373,7 @@ final class Validation {
             for (Option<?> option :
                     List.of(Options.BACKUP_INTERVAL, Options.BACKUP_RETENTION, Options.BACKUP_RATE_LIMIT)) {
                 if (values.isGiven(option)) {
-                    notices.add(Notice.warn(
+                    notices.add(ConfigNotice.warn(
                             "option is accepted, but has no effect",
                             "option",
                             option.name,
@@ -391,7 +391,7 @@ final class Validation {
     }
 
     /** Reports which options of v2 discovery have no effect. */
-    private static void v2Discovery(Values values, List<Notice> notices) {
+    private static void v2Discovery(Values values, List<ConfigNotice> notices) {
         boolean discovers = !values.get(Options.DISCOVERY).isEmpty();
         if (discovers && values.get(Options.DISCOVERY_FALLBACK).equals("proxy")) {
             notices.add(noEffect(Options.DISCOVERY_FALLBACK, "the v2 proxy is not supported"));
@@ -401,8 +401,8 @@ final class Validation {
         }
     }
 
-    private static Notice noEffect(Option<?> option, String reason) {
-        return Notice.warn("option is accepted, but has no effect", "option", option.name, "reason", reason);
+    private static ConfigNotice noEffect(Option<?> option, String reason) {
+        return ConfigNotice.warn("option is accepted, but has no effect", "option", option.name, "reason", reason);
     }
 
     /** The state of a gate: its own setting, else that of its stage, else its default. */
@@ -481,10 +481,10 @@ final class Validation {
     }
 
     /** Reports options that have no effect. */
-    private static void effects(Values values, List<Notice> notices) {
+    private static void effects(Values values, List<ConfigNotice> notices) {
         for (FeatureGate gate : FeatureGate.values()) {
             if (values.get(Options.FEATURE_GATES).containsKey(gate.gateName()) && !gate.hasEffect()) {
-                notices.add(Notice.warn("feature gate is accepted, but has no effect", "gate", gate.gateName()));
+                notices.add(ConfigNotice.warn("feature gate is accepted, but has no effect", "gate", gate.gateName()));
             }
         }
         for (Option<?> option : Options.all()) {
@@ -495,7 +495,7 @@ final class Validation {
                 notices.add(noEffect(option, option.reason));
             }
             if (option.kind == Option.Kind.IGNORED) {
-                notices.add(Notice.warn(
+                notices.add(ConfigNotice.warn(
                         "option is accepted, but has no effect",
                         "option",
                         option.name,
@@ -504,11 +504,11 @@ final class Validation {
             }
         }
         if (values.isGiven(Options.MAX_SNAPSHOTS)) {
-            notices.add(Notice.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8."));
+            notices.add(ConfigNotice.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8."));
         }
         long bcryptCost = values.get(Options.BCRYPT_COST);
         if (bcryptCost < ServerConfig.BCRYPT_COST_MIN || bcryptCost > ServerConfig.BCRYPT_COST_MAX) {
-            notices.add(Notice.warn(
+            notices.add(ConfigNotice.warn(
                     "use default bcrypt cost instead of the invalid given cost",
                     "min-cost",
                     ServerConfig.BCRYPT_COST_MIN,
@@ -521,13 +521,13 @@ final class Validation {
         }
         if (values.isGiven(Options.V2_DEPRECATION)
                 && !values.get(Options.V2_DEPRECATION).equals(Options.SKIP_V2_CHECK)) {
-            notices.add(Notice.warn("--v2-deprecation is deprecated and scheduled for removal in v3.8. "
+            notices.add(ConfigNotice.warn("--v2-deprecation is deprecated and scheduled for removal in v3.8. "
                     + "The default value is enforced, ignoring user input."));
         }
     }
 
     /** Sets the defaults that depend on other values. */
-    static void addDefaultNotices(Values values, Source source, List<Notice> notices) {
+    static void addDefaultNotices(Values values, Source source, List<ConfigNotice> notices) {
         advertiseRealHost(values, notices);
         if (discovers(values, source) && !isClusterGiven(values, source)) {
             values.put(Options.INITIAL_CLUSTER, "");
@@ -540,7 +540,7 @@ final class Validation {
         }
         if (values.get(Options.DATA_DIR).isEmpty()) {
             String directory = values.get(Options.NAME) + ".etcd";
-            notices.add(Notice.warn("'data-dir' was empty; using default", "data-dir", directory));
+            notices.add(ConfigNotice.warn("'data-dir' was empty; using default", "data-dir", directory));
             values.put(Options.DATA_DIR, directory);
         }
     }
@@ -549,7 +549,7 @@ final class Validation {
      * If a member listens for peers on all addresses and no address to advertise is given, it advertises its host's
      * address instead of localhost.
      */
-    private static void advertiseRealHost(Values values, List<Notice> notices) {
+    private static void advertiseRealHost(Values values, List<ConfigNotice> notices) {
         List<EtcdUrl> listen = values.get(Options.LISTEN_PEER_URLS);
         if (listen.isEmpty() || values.isGiven(Options.INITIAL_ADVERTISE_PEER_URLS)) {
             return;
@@ -562,7 +562,7 @@ final class Validation {
         if (host == null) {
             return;
         }
-        notices.add(Notice.info("detected default host for advertise", "host", host));
+        notices.add(ConfigNotice.info("detected default host for advertise", "host", host));
         String text = first.scheme() + "://" + host + ":" + first.port();
         values.put(Options.INITIAL_ADVERTISE_PEER_URLS, List.of(new EtcdUrl(first.scheme(), host, first.port(), text)));
     }

@@ -39,7 +39,7 @@ class CommandLineTest {
         return (Outcome.Exit) outcome;
     }
 
-    private static Object field(Notice notice, String key) {
+    private static Object field(ConfigNotice notice, String key) {
         return notice.fields().stream()
                 .filter(f -> f.key().equals(key))
                 .findFirst()
@@ -47,7 +47,7 @@ class CommandLineTest {
                 .value();
     }
 
-    private static Notice last(Outcome.Exit exit) {
+    private static ConfigNotice last(Outcome.Exit exit) {
         return exit.notices().get(exit.notices().size() - 1);
     }
 
@@ -164,7 +164,7 @@ class CommandLineTest {
     void shouldNameTheCauseInTheFatalLineOfAFailedStart(String arguments, String message) {
         Outcome.Exit exit = exit(Map.of(), arguments.split(" "));
         assertThat(exit.status()).isEqualTo(1);
-        assertThat(last(exit).severity()).isEqualTo(Notice.Severity.FATAL);
+        assertThat(last(exit).severity()).isEqualTo(ConfigNotice.Severity.FATAL);
         assertThat(last(exit).message()).isEqualTo("failed to start");
         assertThat(field(last(exit), "error")).isEqualTo(message);
     }
@@ -315,7 +315,7 @@ class CommandLineTest {
         ServerConfig config = config("--raft-read-timeout=1s", "--raft-write-timeout=4999ms");
         assertThat(config.raftReadTimeout()).hasSeconds(5);
         assertThat(config.raftWriteTimeout()).hasSeconds(5);
-        assertThat(config.notices().stream().map(Notice::message))
+        assertThat(config.notices().stream().map(ConfigNotice::message))
                 .contains(
                         "raft-read-timeout increased to minimum value: 5s",
                         "raft-write-timeout increased to minimum value: 5s");
@@ -358,8 +358,8 @@ class CommandLineTest {
         assertThat(field(last(exit(Map.of(), "--backup-dir=/b", "--backup-interval=999ms")), "error"))
                 .isEqualTo("--backup-interval must be at least 1s (set to 999ms)");
         assertThat(config("--backup-retention=3").notices())
-                .anySatisfy(
-                        notice -> assertThat(notice.fields()).contains(new Notice.Field("option", "backup-retention")));
+                .anySatisfy(notice ->
+                        assertThat(notice.fields()).contains(new ConfigNotice.Field("option", "backup-retention")));
     }
 
     @Test
@@ -373,15 +373,15 @@ class CommandLineTest {
         assertThat(late.discoveryUrl()).contains(new DiscoveryUrl(url, "", true));
         assertThat(late.notices())
                 .anySatisfy(notice ->
-                        assertThat(notice.fields()).contains(new Notice.Field("option", "discovery-fallback")));
+                        assertThat(notice.fields()).contains(new ConfigNotice.Field("option", "discovery-fallback")));
         assertThat(config("--discovery-proxy=p:1").notices())
-                .anySatisfy(
-                        notice -> assertThat(notice.fields()).contains(new Notice.Field("option", "discovery-proxy")));
+                .anySatisfy(notice ->
+                        assertThat(notice.fields()).contains(new ConfigNotice.Field("option", "discovery-proxy")));
     }
 
     @Test
     void shouldWarnOnceAboutAnOptionWithoutEffect() {
-        List<Notice> notices = config(
+        List<ConfigNotice> notices = config(
                         "--memory-mlock", "--memory-mlock", "--enable-pprof", "--force", "--corrupt-check-time=0s")
                 .notices();
         assertThat(notices.stream()
@@ -415,14 +415,16 @@ class CommandLineTest {
         assertThat(config.name()).isEqualTo("env");
         assertThat(config.notices())
                 .contains(
-                        Notice.info(
+                        ConfigNotice.info(
                                 "recognized and used environment variable",
                                 "variable-name",
                                 "ETCD_NAME",
                                 "variable-value",
                                 "env"),
-                        Notice.warn("unrecognized environment variable", "environment-variable", "ETCD_DATA_DIR="),
-                        Notice.warn("unrecognized environment variable", "environment-variable", "ETCD_NOPE=***"));
+                        ConfigNotice.warn(
+                                "unrecognized environment variable", "environment-variable", "ETCD_DATA_DIR="),
+                        ConfigNotice.warn(
+                                "unrecognized environment variable", "environment-variable", "ETCD_NOPE=***"));
     }
 
     @Test
@@ -481,7 +483,7 @@ class CommandLineTest {
         Outcome.Exit exit = exit(Map.of("ETCD_NAME", "a"), "--name", "b");
         assertThat(exit.status()).isEqualTo(1);
         assertThat(last(exit))
-                .isEqualTo(Notice.fatal(
+                .isEqualTo(ConfigNotice.fatal(
                         "conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))",
                         "environment-variable",
                         "ETCD_NAME"));
@@ -512,7 +514,8 @@ class CommandLineTest {
     @Test
     void shouldWarnAboutTheVersionVariable() {
         assertThat(config(Map.of("ETCD_VERSION", "1")).notices())
-                .contains(Notice.warn("cannot set special environment variable", "key", "ETCD_VERSION", "value", "1"));
+                .contains(ConfigNotice.warn(
+                        "cannot set special environment variable", "key", "ETCD_VERSION", "value", "1"));
     }
 
     @Test

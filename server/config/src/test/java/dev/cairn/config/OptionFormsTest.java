@@ -151,9 +151,9 @@ class OptionFormsTest {
     @ParameterizedTest
     @MethodSource("rows")
     void shouldWarnOnceAboutOptionsWithoutEffect(Row row) {
-        List<Notice> silent = byFlag(row).notices().stream()
+        List<ConfigNotice> silent = byFlag(row).notices().stream()
                 .filter(notice -> notice.message().equals("option is accepted, but has no effect")
-                        && notice.fields().contains(new Notice.Field("option", row.option.name)))
+                        && notice.fields().contains(new ConfigNotice.Field("option", row.option.name)))
                 .toList();
         assertThat(silent).hasSize(row.option.hasEffect() ? 0 : 1);
     }

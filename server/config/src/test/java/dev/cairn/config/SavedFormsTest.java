@@ -136,7 +136,7 @@ class SavedFormsTest {
     void shouldReportFileAndPosition(UnaryOperator<String> mistake, String reason) throws IOException {
         Outcome outcome = read(mistake.apply(CLEAN).getBytes(StandardCharsets.UTF_8));
         assertThat(outcome).isInstanceOf(Outcome.Exit.class);
-        List<Notice> notices = ((Outcome.Exit) outcome).notices();
+        List<ConfigNotice> notices = ((Outcome.Exit) outcome).notices();
         Map<String, Object> fields = new HashMap<>();
         notices.get(notices.size() - 1).fields().forEach(field -> fields.put(field.key(), field.value()));
         assertThat(fields)

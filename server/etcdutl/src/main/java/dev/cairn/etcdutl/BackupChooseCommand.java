@@ -3,7 +3,7 @@ package dev.cairn.etcdutl;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.Selection;
+import dev.cairn.backup.remote.BranchChoice;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.proto.cairnpb.MemberOverview;
@@ -52,7 +52,7 @@ final class BackupChooseCommand implements Callable<Integer> {
         Path scratch = options.scratch();
         try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
             long id = branch.isPresent() ? PointOptions.branchId(branch.get()) : awaitTimeline(backups, scratch);
-            Selection selection = backups.open(scratch, progress);
+            BranchChoice selection = backups.open(scratch, progress);
             Branch chosen = selection.branchOf(id);
             List<Branch> elders = branch.isPresent() ? List.of() : selection.eldersThatWentOn(chosen);
             if (!elders.isEmpty()) {
@@ -89,7 +89,7 @@ final class BackupChooseCommand implements Callable<Integer> {
                         "no member of the cluster has --backup-dir; name the branch with --branch",
                         CommandException.FAILURE);
             }
-            Selection selection = backups.open(scratch, WorkProgress.UNSEEN);
+            BranchChoice selection = backups.open(scratch, WorkProgress.UNSEEN);
             for (MemberOverview member : overview.getMembersList()) {
                 long timeline = member.getReport().getBackups().getTimeline();
                 if (timeline != 0

@@ -5,7 +5,7 @@ import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.Coverage;
 import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.Selection;
+import dev.cairn.backup.remote.BranchChoice;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.json.JsonWriter;
@@ -44,7 +44,7 @@ final class BackupListCommand implements Callable<Integer> {
         List<String> lines = new ArrayList<>();
         Path scratch = options.scratch();
         try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
-            Selection selection = backups.open(scratch, progress);
+            BranchChoice selection = backups.open(scratch, progress);
             for (Branch branch : selection.branches()) {
                 Coverage coverage = selection.coverage(branch);
                 List<String> damage =

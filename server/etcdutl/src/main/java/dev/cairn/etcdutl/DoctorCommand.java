@@ -2,7 +2,7 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.admin.diagnosis.DiagnosisText;
 import dev.cairn.admin.diagnosis.Texts;
-import dev.cairn.etcdutl.print.Table;
+import dev.cairn.etcdutl.print.TextTable;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.proto.cairnpb.Diagnosis;
@@ -60,7 +60,7 @@ final class DoctorCommand implements Callable<Integer> {
             List<List<String>> rows = diagnosis.getMembersList().stream()
                     .map(member -> row(diagnosis, member))
                     .toList();
-            Table.print(out, TITLES, rows, 4);
+            TextTable.print(out, TITLES, rows, 4);
             if (diagnosis.getDetail() == Diagnosis.Detail.PUBLIC) {
                 out.println("Without a login, names, figures, clients and prefixes are not shown.");
             } else if (diagnosis.getDetail() == Diagnosis.Detail.USER) {

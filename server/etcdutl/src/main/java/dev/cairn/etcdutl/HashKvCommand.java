@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.etcdutl.print.ProgressLine;
-import dev.cairn.etcdutl.print.Table;
+import dev.cairn.etcdutl.print.TextTable;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.mvcc.HashKv;
@@ -63,7 +63,7 @@ final class HashKvCommand implements Callable<Integer> {
         String compacted = Long.toString(hash.compactRevision());
         switch (output) {
             case SIMPLE -> out.println(digest + ", " + at + ", " + compacted);
-            case TABLE -> Table.print(out, TITLES, List.of(digest, at, compacted));
+            case TABLE -> TextTable.print(out, TITLES, List.of(digest, at, compacted));
             case JSON ->
                 out.println(new JsonWriter()
                         .beginObject()

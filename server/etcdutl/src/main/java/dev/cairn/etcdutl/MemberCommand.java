@@ -4,7 +4,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.UnknownNameException;
-import dev.cairn.etcdutl.member.Endpoints;
+import dev.cairn.etcdutl.member.ClusterEndpoints;
 import dev.cairn.etcdutl.member.KeptMembers;
 import dev.cairn.etcdutl.member.LocalFiles;
 import dev.cairn.etcdutl.member.MemberRestore;
@@ -169,7 +169,7 @@ final class MemberCommand implements Runnable {
     }
 
     /** The options of the steps that call a cluster. */
-    static final class RunningCluster implements Endpoints {
+    static final class RunningCluster implements ClusterEndpoints {
         @Mixin
         private ClusterConnection connection = new ClusterConnection(Duration.ofSeconds(7));
 

@@ -4,8 +4,8 @@ import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.Selection;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.CompactedHistory;
 import dev.cairn.storage.snapshot.DatabaseFile;
@@ -37,7 +37,7 @@ final class PointSource implements RestoredDirectory.Source {
     private final boolean skipHashCheck;
     private final LongUnaryOperator start;
     private final WorkProgress progress;
-    private final BiFunction<String, Long, @Nullable Link> link;
+    private final BiFunction<String, Long, @Nullable BackupLink> link;
     private BackupSource.@Nullable Found result;
     private @Nullable DatabaseFile base;
     private List<String> damage = List.of();
@@ -54,7 +54,7 @@ final class PointSource implements RestoredDirectory.Source {
             OptionalLong branch,
             boolean skipHashCheck,
             LongUnaryOperator start,
-            BiFunction<String, Long, @Nullable Link> link,
+            BiFunction<String, Long, @Nullable BackupLink> link,
             WorkProgress progress) {
         this.backups = backups;
         this.target = target;
@@ -80,7 +80,7 @@ final class PointSource implements RestoredDirectory.Source {
 
     @Override
     public TableSource open(Path scratch) throws IOException {
-        Selection selection = backups.open(scratch, progress);
+        BranchChoice selection = backups.open(scratch, progress);
         result = selection.find(target, branch, skipHashCheck);
         branchCheck.check(result.branch(), scratch);
         PointInTime found = plan();
@@ -106,7 +106,7 @@ final class PointSource implements RestoredDirectory.Source {
 
     @Override
     public void addTo(Path log) throws IOException {
-        Link made = link.apply(found().origin(), startRevision());
+        BackupLink made = link.apply(found().origin(), startRevision());
         if (made != null) {
             made.store(log);
         }

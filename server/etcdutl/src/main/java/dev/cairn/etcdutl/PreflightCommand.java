@@ -1,12 +1,12 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.config.CommandLine;
-import dev.cairn.config.Notice;
+import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.etcdutl.print.NoticeText;
 import dev.cairn.etcdutl.print.PrintedFindings;
-import dev.cairn.etcdutl.print.Table;
+import dev.cairn.etcdutl.print.TextTable;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.StartException;
@@ -64,7 +64,7 @@ final class PreflightCommand implements Callable<Integer>, CobraSyntax.ForeignFl
 
     private static void check(ServerConfig config, PrintedFindings findings, PrintWriter out) {
         config.notices().stream()
-                .filter(notice -> notice.severity() == Notice.Severity.WARN)
+                .filter(notice -> notice.severity() == ConfigNotice.Severity.WARN)
                 .forEach(notice -> findings.fact(NoticeText.of(notice)));
         Logs.quietly(() -> {
             checkKeyFiles(config, findings);
@@ -110,6 +110,6 @@ final class PreflightCommand implements Callable<Integer>, CobraSyntax.ForeignFl
                         String.join(",", member.clientUrls()),
                         Boolean.toString(member.learner())))
                 .toList();
-        Table.print(out, COLUMNS, rows, COLUMNS.size());
+        TextTable.print(out, COLUMNS, rows, COLUMNS.size());
     }
 }

@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.etcdutl.print.Table;
+import dev.cairn.etcdutl.print.TextTable;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.KeyText;
@@ -137,7 +137,7 @@ final class QuotaCommand {
             quotas.forEach(usage -> write(all, usage));
             out.println(all.endArray());
         } else {
-            Table.print(out, TITLES, quotas.stream().map(QuotaCommand::row).toList(), 1);
+            TextTable.print(out, TITLES, quotas.stream().map(QuotaCommand::row).toList(), 1);
         }
     }
 

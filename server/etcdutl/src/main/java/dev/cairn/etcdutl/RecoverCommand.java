@@ -7,7 +7,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.member.membership.Member;
 import dev.cairn.storage.directory.StoppedMember;
-import dev.cairn.storage.quorum.Examination;
+import dev.cairn.storage.quorum.DirectoryInspection;
 import dev.cairn.storage.quorum.FileExchange;
 import dev.cairn.storage.quorum.QuorumRecovery;
 import dev.cairn.storage.quorum.RecoveryPlan;
@@ -130,7 +130,7 @@ final class RecoverCommand implements Callable<Integer> {
         List<Survivor> survivors = new ArrayList<>();
         for (int i = 0; i < dataDirs.size(); i++) {
             try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
-                survivors.add(Examination.of(dataDirs.get(i), locked.get(i), withoutLog, progress));
+                survivors.add(DirectoryInspection.of(dataDirs.get(i), locked.get(i), withoutLog, progress));
             }
             report.survivor(survivors.get(i));
         }

@@ -12,7 +12,7 @@ import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.RevisionBump;
@@ -97,7 +97,7 @@ final class Seeding {
                     /* skipHashCheck= */ false,
                     revision -> first,
                     (origin, at) -> continues && BackupDirectory.isFounding(origin)
-                            ? new Link(Link.Kind.RESTORED, origin, Instant.now(), at)
+                            ? new BackupLink(BackupLink.Kind.RESTORED, origin, Instant.now(), at)
                             : null,
                     progress);
             state.checkBranchWith(this::refuseIfSuperseded);

@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.etcdutl.print.Table;
+import dev.cairn.etcdutl.print.TextTable;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.telemetry.logging.HumanBytes;
 import java.io.PrintWriter;
@@ -65,7 +65,7 @@ final class SnapshotCommand implements Runnable {
                     status.version());
             switch (output) {
                 case SIMPLE -> out.println(String.join(", ", row));
-                case TABLE -> Table.print(out, TITLES, row);
+                case TABLE -> TextTable.print(out, TITLES, row);
                 case JSON ->
                     out.println(new JsonWriter()
                             .beginObject()

@@ -7,7 +7,7 @@ import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.RevisionBump;
@@ -226,7 +226,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 skipHashCheck,
                 start,
                 (origin, first) -> BackupDirectory.isFounding(origin) && origin.startsWith(id)
-                        ? new Link(Link.Kind.RESTORED, origin, now, first)
+                        ? new BackupLink(BackupLink.Kind.RESTORED, origin, now, first)
                         : null,
                 progress);
         directory.write(source, cluster, bumpRevision, progress);

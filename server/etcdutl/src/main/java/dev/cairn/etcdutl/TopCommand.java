@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.admin.accounting.UsageReport;
-import dev.cairn.etcdutl.print.Table;
+import dev.cairn.etcdutl.print.TextTable;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.KeyText;
@@ -103,7 +103,7 @@ final class TopCommand implements Callable<Integer> {
                 .forEach(group -> rows.add(row(
                         group.getPrefix().isEmpty() ? "(no separator)" : KeyText.of(group.getPrefix()), group, usage)));
         rows.add(row("(total)", usage.getTotal(), usage));
-        Table.print(out, TITLES, rows, 1);
+        TextTable.print(out, TITLES, rows, 1);
         if (usage.getIncomplete()) {
             out.println("There are too many prefixes to rank all; use a longer prefix or a smaller --depth.");
         }

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the body of an HTTP request of any version, and counts it until it is released. The array grows with the
- * bytes received. A long body needs a {@link RequestReservation} of its whole length, or of the maximum if it has announced
- * none. The caller stops the client while that waits. Confined to the connection's event loop.
+ * bytes received. A long body needs a {@link RequestReservation} of its whole length, or of the maximum if it has
+ * announced none. The caller stops the client while that waits. Confined to the connection's event loop.
  */
 public final class BodyBuffer {
     private static final byte[] NO_BYTES = {};

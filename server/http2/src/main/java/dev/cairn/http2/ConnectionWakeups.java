@@ -21,7 +21,7 @@ final class ConnectionWakeups {
     /** Turns between two polls of the sockets. Each poll costs a system call. */
     static final int TURNS_PER_POLL = 16;
 
-    final Rounds rounds;
+    final WriteBudget rounds;
 
     private final EventLoop loop;
     private final Queue<Runnable> pending = new ConcurrentLinkedQueue<>();
@@ -30,7 +30,7 @@ final class ConnectionWakeups {
 
     ConnectionWakeups(EventLoop loop) {
         this.loop = loop;
-        this.rounds = new Rounds(loop.ticker());
+        this.rounds = new WriteBudget(loop.ticker());
     }
 
     /**

@@ -184,7 +184,7 @@ final class GrpcStream extends ConnectionStream {
 
     private void write(InputStream message) {
         int length = StreamCall.length(message);
-        int bytes = MessageReader.PREFIX_BYTES + length;
+        int bytes = MessageDeframer.PREFIX_BYTES + length;
         call.countResponse(length);
         try {
             if (waitingBytes == 0 && bytes <= Math.min(sendWindow(), connection.out.writableNow())) {
@@ -212,7 +212,7 @@ final class GrpcStream extends ConnectionStream {
     }
 
     private void writeNow(InputStream message, int length) throws IOException {
-        int bytes = MessageReader.PREFIX_BYTES + length;
+        int bytes = MessageDeframer.PREFIX_BYTES + length;
         ByteBuf out = connection.out.beginData(id, bytes);
         int begin = out.writerIndex();
         try {

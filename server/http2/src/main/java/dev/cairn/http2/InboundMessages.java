@@ -35,7 +35,7 @@ final class InboundMessages {
     private final GrpcConnection connection;
     private final ServedCall<Object, ?> call;
     private final MethodDescriptor<Object, ?> method;
-    private final MessageReader reader;
+    private final MessageDeframer reader;
     private final boolean single;
 
     private State state = State.READING;
@@ -63,7 +63,7 @@ final class InboundMessages {
         this.call = call;
         this.method = call.getMethodDescriptor();
         this.single = method.getType().clientSendsOneMessage();
-        this.reader = new MessageReader(
+        this.reader = new MessageDeframer(
                 connection.settings.messageBytesMax(), compression == null ? null : compression.decompressor());
     }
 
@@ -136,7 +136,7 @@ final class InboundMessages {
                     return;
                 }
                 if (!tryDecode(wire)) {
-                    parked = MessageReader.detach(wire);
+                    parked = MessageDeframer.detach(wire);
                     awaitMemory();
                 } else if (state == State.READING
                         && reader.isCompressed()
@@ -203,7 +203,7 @@ final class InboundMessages {
         call.countRequest(bytes);
         established = true;
         if (dense && method.getRequestMarshaller() instanceof DenseRequests marshaller) {
-            decodeInPool(marshaller.decoder(connection), MessageReader.detach(message));
+            decodeInPool(marshaller.decoder(connection), MessageDeframer.detach(message));
         } else {
             call.whileOpen(() -> pass(method.parseRequest(message)));
         }

@@ -13,10 +13,10 @@ import java.util.concurrent.Executor;
  * What a connection sends, within the client's window for the connection and the room in the socket. Confined to the
  * connection's event loop.
  *
- * <p>Of the responses that wait, a turn writes one of the {@link Rounds} and continues after the event loop has polled
- * all its sockets. Otherwise a connection with a large window would send a long response at once, while connections
- * whose windows are still small send one frame per poll: the more the busy clients request, the longer these would
- * wait. Responses that can be sent at once do not wait for rounds.
+ * <p>Of the responses that wait, a turn writes one of the {@link WriteBudget} and continues after the event loop has
+ * polled all its sockets. Otherwise a connection with a large window would send a long response at once, while
+ * connections whose windows are still small send one frame per poll: the more the busy clients request, the longer
+ * these would wait. Responses that can be sent at once do not wait for rounds.
  */
 final class OutboundFrames {
     private enum Round {
@@ -32,7 +32,7 @@ final class OutboundFrames {
     final SendQueue queue = new SendQueue();
 
     private final Channel channel;
-    private final Rounds rounds;
+    private final WriteBudget rounds;
     private final PingGuard pings;
     private final BandwidthProbes probes;
     private int sendWindow = Http2.INITIAL_WINDOW;
@@ -43,7 +43,7 @@ final class OutboundFrames {
     private boolean closed;
 
     /** @param probeTimer see {@link BandwidthProbes} */
-    OutboundFrames(ChannelHandlerContext ctx, Rounds rounds, PingGuard pings, Executor probeTimer) {
+    OutboundFrames(ChannelHandlerContext ctx, WriteBudget rounds, PingGuard pings, Executor probeTimer) {
         this.writer = new FrameWriter(ctx);
         this.channel = ctx.channel();
         this.rounds = rounds;
@@ -67,7 +67,7 @@ final class OutboundFrames {
             return false;
         }
         int allowed = switch (round) {
-            case FIRST -> Rounds.BYTES;
+            case FIRST -> WriteBudget.BYTES;
             case NEXT -> rounds.bytesAfterWait();
             case OVER -> 0;
         };

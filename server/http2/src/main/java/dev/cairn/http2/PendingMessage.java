@@ -24,7 +24,7 @@ final class PendingMessage {
 
     private PendingMessage(InputStream message, int length, long ownBytes, long sharedBytes, Runnable onClose) {
         this.onClose = onClose;
-        this.prefix = ByteBuffer.allocate(MessageReader.PREFIX_BYTES)
+        this.prefix = ByteBuffer.allocate(MessageDeframer.PREFIX_BYTES)
                 .put((byte) Compression.flag(message))
                 .putInt(length)
                 .flip();

@@ -102,7 +102,7 @@ final class StreamCall<Q, A> extends ServedCall<Q, A> {
             return;
         }
         InputStream bytes = encoded(response);
-        waiting.addAndGet(MessageReader.PREFIX_BYTES + length(bytes));
+        waiting.addAndGet(MessageDeframer.PREFIX_BYTES + length(bytes));
         stream.onLoop(() -> stream.sendMessage(bytes));
     }
 
@@ -126,7 +126,7 @@ final class StreamCall<Q, A> extends ServedCall<Q, A> {
             return;
         }
         if (response != null) {
-            waiting.addAndGet(MessageReader.PREFIX_BYTES + length(response));
+            waiting.addAndGet(MessageDeframer.PREFIX_BYTES + length(response));
         }
         InputStream last = response;
         stream.onLoop(() -> stream.respond(first, last, status, trailers));

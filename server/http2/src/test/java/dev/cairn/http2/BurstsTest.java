@@ -101,7 +101,7 @@ class BurstsTest {
     void shouldWithholdTheWindowOfALongRequestAndServeShortOnesMeanwhile() throws IOException {
         try (EchoServer server = new EchoServer(plan);
                 RawClient client = new RawClient(server.port()).greeted()) {
-            byte[] prefix = Arrays.copyOf(Frames.message(EchoServer.MESSAGE_BYTES_MAX), MessageReader.PREFIX_BYTES);
+            byte[] prefix = Arrays.copyOf(Frames.message(EchoServer.MESSAGE_BYTES_MAX), MessageDeframer.PREFIX_BYTES);
             client.call(1, "/test.Echo/Echo", false).frame(Http2.DATA, 0, 1, prefix);
             assertThat(client.await(Http2.WINDOW_UPDATE)).startsWith("0:");
             assertThat(client.await(Http2.WINDOW_UPDATE)).startsWith("1:");

@@ -60,7 +60,7 @@ final class Frames {
 
     /** Returns a message of this many zero bytes with its gRPC prefix. */
     static byte[] message(int length) {
-        byte[] message = new byte[MessageReader.PREFIX_BYTES + length];
+        byte[] message = new byte[MessageDeframer.PREFIX_BYTES + length];
         ByteBuffer.wrap(message).put((byte) 0).putInt(length);
         return message;
     }

@@ -68,7 +68,7 @@ class UnreadResponsesTest {
             client.call(1, "/test.Echo/Talk", false);
             for (int i = 0; i < 10; i++) {
                 // Zeros are empty messages.
-                client.frame(Http2.DATA, 0, 1, new byte[1000 * MessageReader.PREFIX_BYTES]);
+                client.frame(Http2.DATA, 0, 1, new byte[1000 * MessageDeframer.PREFIX_BYTES]);
             }
             assertThat(client.awaitReset()).isEqualTo(Http2.INTERNAL_ERROR);
             await().atMost(LIMIT).until(() -> server.cancelled.get() == 1);

@@ -6,8 +6,8 @@ import dev.cairn.admin.audit.RecentAudit;
 import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.admin.diagnosis.DiagnosisText;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
+import dev.cairn.admin.diagnosis.MetricsHistory;
 import dev.cairn.admin.diagnosis.SelfObserver;
-import dev.cairn.admin.diagnosis.Timeline;
 import dev.cairn.admin.diagnosis.Trends;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
@@ -66,7 +66,7 @@ final class AdminExtension implements Extension {
     private final Replication replication;
     private final StateMachine stateMachine;
 
-    private final Timeline timeline;
+    private final MetricsHistory timeline;
     private final HostVitals host;
 
     private final PrefixMonitor monitor;

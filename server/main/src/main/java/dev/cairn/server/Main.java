@@ -3,8 +3,8 @@ package dev.cairn.server;
 import dev.cairn.cluster.discovery.DiscoveryAdvice;
 import dev.cairn.cluster.discovery.SrvDiscovery;
 import dev.cairn.config.CommandLine;
+import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.DiscoveryUrl;
-import dev.cairn.config.Notice;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.config.StartFields;
@@ -132,7 +132,7 @@ public final class Main {
         Logger log = LoggerFactory.getLogger(Main.class);
         openLog(config, log);
         try {
-            for (Notice notice : config.notices()) {
+            for (ConfigNotice notice : config.notices()) {
                 Logs.write(log, notice);
             }
             LoggingEventBuilder start = log.atInfo().setMessage("starting an etcd server");
@@ -184,7 +184,7 @@ public final class Main {
             Logs.open(config.log());
         } catch (IOException e) {
             config.notices().stream()
-                    .filter(notice -> notice.message().equals(Notice.RUNNING))
+                    .filter(notice -> notice.message().equals(ConfigNotice.RUNNING))
                     .forEach(notice -> Logs.write(log, notice));
             log.atWarn()
                     .setMessage("failed to verify flags")

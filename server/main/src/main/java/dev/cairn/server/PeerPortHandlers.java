@@ -2,8 +2,8 @@ package dev.cairn.server;
 
 import dev.cairn.cluster.peer.LeaseForwarding;
 import dev.cairn.cluster.peer.PeerHandlers;
-import dev.cairn.member.Leases;
 import dev.cairn.member.MemberCore;
+import dev.cairn.member.MemberLeases;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.corruption.LocalHashes;
@@ -23,7 +23,7 @@ final class PeerPortHandlers {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();
-        Leases leases = core.leases();
+        MemberLeases leases = core.leases();
         LocalHashes hashes = LocalHashes.of(core.stateMachine().store());
         var forwarding = new LeaseForwarding(
                 leases.lessor(),

@@ -28,7 +28,7 @@ final class ServerResources {
 
     final MemberThreads threads;
     final WorkerPools pools;
-    final Credentials credentials;
+    final LoginSecrets credentials;
     final PeerLinks peers;
     final MemberFiles files;
 
@@ -53,7 +53,7 @@ final class ServerResources {
         this.host = host;
         threads = new MemberThreads(host.loops(), alone, host.onFailure());
         pools = new WorkerPools(threads.owner, new QueueMetrics(metrics.cairn));
-        credentials = Credentials.open(config, host, this::isBesideEtcd, this::founding);
+        credentials = LoginSecrets.open(config, host, this::isBesideEtcd, this::founding);
         peers = new PeerLinks(config, host.loops(), peerTls, host.routes(), metrics, () -> removed.complete(null));
         var lookups = new BootstrapServices(peers.queries(), new SystemNames(), host.loops(), peerTls::expectName);
         files = new MemberFiles(config, memory, metrics, host, pools, lookups);

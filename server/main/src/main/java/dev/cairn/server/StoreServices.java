@@ -1,7 +1,7 @@
 package dev.cairn.server;
 
-import dev.cairn.member.Leases;
 import dev.cairn.member.MemberCore;
+import dev.cairn.member.MemberLeases;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.Access;
@@ -27,7 +27,7 @@ record StoreServices(
     static StoreServices of(ServerResources resources, MemberCore core, Access access) {
         Replication replication = core.replication();
         StateMachine stateMachine = core.stateMachine();
-        Leases leases = core.leases();
+        MemberLeases leases = core.leases();
         Metrics metrics = resources.metrics;
         Proposer proposer =
                 TracedProposer.of(resources.tracing, new CallerProposer(replication.internalProposer(), access));

@@ -5,7 +5,7 @@ import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
@@ -21,7 +21,7 @@ import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.Router;
 import dev.cairn.v2.Clocks;
-import dev.cairn.v2.Layout;
+import dev.cairn.v2.NodeLayout;
 import dev.cairn.v2.V3Store;
 import dev.cairn.v2.admin.AdminHandlers;
 import dev.cairn.v2.admin.AuditedHandler;
@@ -47,7 +47,7 @@ final class V2Api implements Extension {
     private static final String ROOT_TOKEN = "v2";
 
     private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final KeyRange EXPIRING = new KeyRange(Layout.expiringBegin(), Layout.expiringEnd());
+    private static final KeyRange EXPIRING = new KeyRange(NodeLayout.expiringBegin(), NodeLayout.expiringEnd());
 
     private final MemberStatus status;
     private final StoreReads keys;
@@ -125,7 +125,7 @@ final class V2Api implements Extension {
 
     /** The store for one request, which continues on the executor. That must run one task at a time, in order. */
     private V3Store v3(Executor executor, ResponseLanes lanes, BooleanSupplier permitted) {
-        Credentials root = new Credentials(ROOT_TOKEN, null, executor).onlyWhile(permitted);
+        CallerIdentity root = new CallerIdentity(ROOT_TOKEN, null, executor).onlyWhile(permitted);
         MemberCalls[] calls = new MemberCalls[1];
         Caller.inContext(root)
                 .withValue(AuditInterceptor.REVOCATIONS, ended -> audit.leaseEnded("", ended))

@@ -61,7 +61,7 @@ public final class MemberCore {
     private final NanoClock clock;
     private final MemberMeter meter;
     private final Replication replication;
-    private final Leases leases;
+    private final MemberLeases leases;
     private final AccessControl access;
     private final StateMachine stateMachine;
     private final Housekeeping housekeeping;
@@ -93,7 +93,7 @@ public final class MemberCore {
         users.restore();
 
         replication = new Replication(config, state, users, appliedIndex::get, meter, environment);
-        leases = new Leases(config, state.store(), users, replication, meter, environment);
+        leases = new MemberLeases(config, state.store(), users, replication, meter, environment);
         access =
                 new AccessControl(config, users, tokens, leases.lessor(), replication, memory.account(MemoryUse.USERS));
         history = historyDuty(environment);
@@ -205,7 +205,7 @@ public final class MemberCore {
         return stateMachine;
     }
 
-    public Leases leases() {
+    public MemberLeases leases() {
         return leases;
     }
 

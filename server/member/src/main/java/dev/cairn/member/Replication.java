@@ -85,8 +85,8 @@ public final class Replication {
         logReader = new LogReader(state.wal().entries(), environment::wakeLogReader, environment::wakeRaft);
         loggedEntries =
                 new LoggedEntries(state.raftStorage(), logReader, config.snapshotCatchupEntries(), limits, clock);
-        var settings =
-                new EntrySettings(config.maxLearners(), Leases.options(config).minTtlSeconds());
+        var settings = new EntrySettings(
+                config.maxLearners(), MemberLeases.options(config).minTtlSeconds());
         proposals = new Proposals(
                 ids,
                 status,

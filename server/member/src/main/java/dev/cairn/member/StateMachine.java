@@ -44,7 +44,7 @@ public final class StateMachine {
     private final ApplyLoop apply;
 
     /** The other parts of the member, which entries change too, or which wait for them. */
-    record Neighbours(Replication replication, Leases leases, AccessControl access, MemberPublisher publisher) {}
+    record Neighbours(Replication replication, MemberLeases leases, AccessControl access, MemberPublisher publisher) {}
 
     /** @param appliedIndex holds the last entry in the store; the apply loop advances it */
     StateMachine(

@@ -9,8 +9,8 @@ import dev.cairn.gotext.HostPort;
 import dev.cairn.proxy.flags.Flag;
 import dev.cairn.proxy.flags.FlagValues;
 import dev.cairn.proxy.flags.StartCommand;
-import dev.cairn.proxy.tcp.Backend;
 import dev.cairn.proxy.tcp.Backends;
+import dev.cairn.proxy.tcp.TcpBackend;
 import dev.cairn.proxy.tcp.TcpProxy;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.systemd.ServiceManager;
@@ -84,7 +84,7 @@ public final class GatewayCommand implements Subcommand {
                     + " only the endpoints of --discovery-srv without --insecure-discovery; remove that setting, and"
                     + " require certificates on the members\n");
         }
-        List<Backend> backends;
+        List<TcpBackend> backends;
         try {
             backends = discovered(values);
         } catch (UnknownNameException e) {
@@ -98,7 +98,7 @@ public final class GatewayCommand implements Subcommand {
                 if (parsed == null) {
                     return CommandExit.withOutput("error parsing endpoint \"" + place + '"');
                 }
-                backends.add(new Backend(parsed.host(), parsed.number(), 0, 0));
+                backends.add(new TcpBackend(parsed.host(), parsed.number(), 0, 0));
             }
         }
         String listen = values.text("listen-addr");
@@ -112,7 +112,7 @@ public final class GatewayCommand implements Subcommand {
         } catch (UnknownNameException e) {
             return CommandExit.withOutput("failed to resolve listen host: " + listenAddress.host() + "\n");
         }
-        for (Backend backend : backends) {
+        for (TcpBackend backend : backends) {
             Set<InetAddress> at;
             try {
                 at = addresses(backend.host());
@@ -162,7 +162,7 @@ public final class GatewayCommand implements Subcommand {
         }
     }
 
-    private int serve(InetSocketAddress address, List<Backend> backends, FlagValues values)
+    private int serve(InetSocketAddress address, List<TcpBackend> backends, FlagValues values)
             throws InterruptedException {
         EventLoops loops = EventLoops.open();
         TcpProxy proxy = new TcpProxy(loops, names, new Backends(backends), values.duration("retry-delay"));
@@ -176,9 +176,9 @@ public final class GatewayCommand implements Subcommand {
         return 0;
     }
 
-    private List<Backend> discovered(FlagValues values) throws UnknownNameException {
-        return Endpoints.discover(names, values, values.text("trusted-ca-file")).stream()
-                .map(found -> new Backend(
+    private List<TcpBackend> discovered(FlagValues values) throws UnknownNameException {
+        return SrvEndpoints.discover(names, values, values.text("trusted-ca-file")).stream()
+                .map(found -> new TcpBackend(
                         found.service().target(),
                         found.service().port(),
                         found.service().priority(),

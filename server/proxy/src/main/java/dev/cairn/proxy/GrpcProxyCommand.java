@@ -323,8 +323,8 @@ public final class GrpcProxyCommand implements Subcommand {
     }
 
     private List<String> endpoints(FlagValues values) throws UnknownNameException {
-        List<String> found = Endpoints.discover(names, values, values.text("cacert")).stream()
-                .map(Endpoints.Found::url)
+        List<String> found = SrvEndpoints.discover(names, values, values.text("cacert")).stream()
+                .map(SrvEndpoints.Found::url)
                 .toList();
         return found.isEmpty() ? values.texts("endpoints") : found;
     }

@@ -2,8 +2,8 @@ package dev.cairn.proxy;
 
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.ConfigException;
+import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.EtcdUrl;
-import dev.cairn.config.Notice;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.crypto.tls.TlsException;
@@ -97,8 +97,8 @@ record PortSettings(FlagValues values, Names names) {
     }
 
     private static String reason(Outcome.Exit exit) {
-        for (Notice notice : exit.notices()) {
-            for (Notice.Field field : notice.fields()) {
+        for (ConfigNotice notice : exit.notices()) {
+            for (ConfigNotice.Field field : notice.fields()) {
                 if (field.key().equals("error")) {
                     return String.valueOf(field.value());
                 }

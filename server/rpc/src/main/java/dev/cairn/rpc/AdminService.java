@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.admin.accounting.KeyExplorer;
 import dev.cairn.admin.accounting.UsageReport;
 import dev.cairn.admin.audit.RecentAudit;
-import dev.cairn.admin.diagnosis.Timeline;
+import dev.cairn.admin.diagnosis.MetricsHistory;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
@@ -64,7 +64,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private final SharedStore store;
     private final MemberReports reports;
     private final RecentAudit audit;
-    private final Timeline timeline;
+    private final MetricsHistory timeline;
     private final DiagnosisCalls diagnosis;
     private final Executor pages;
     private final Executor scans;
@@ -77,7 +77,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             Local member,
             MemberReports reports,
             RecentAudit audit,
-            Timeline timeline,
+            MetricsHistory timeline,
             DiagnosisCalls diagnosis,
             Executor pages,
             Executor scans) {

@@ -6,7 +6,7 @@ import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.proto.EtcdError;
@@ -33,7 +33,7 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
     private static final String REQUESTED = "REQUESTED";
     private static final Status BLOCKED = Status.UNAVAILABLE.withDescription(EtcdError.AUDIT_BLOCKED_TEXT);
 
-    private final Credentials credentials = Caller.current().credentials();
+    private final CallerIdentity credentials = Caller.current().credentials();
     private final AuditLog audit;
     private final Access access;
     private final @Nullable HttpOrigin origin;

@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
 import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.gateway.HttpOrigin;
@@ -39,18 +39,21 @@ public final class Caller {
 
     private static final Context.Key<Caller> CURRENT = Context.key("dev.cairn.caller");
 
-    private final Credentials credentials;
+    private final CallerIdentity credentials;
 
     private final @Nullable SocketAddress connection;
     private final @Nullable ResponseLanes lanes;
     private final boolean inner;
 
-    Caller(Credentials credentials) {
+    Caller(CallerIdentity credentials) {
         this(credentials, null, null, false);
     }
 
     private Caller(
-            Credentials credentials, @Nullable SocketAddress connection, @Nullable ResponseLanes lanes, boolean inner) {
+            CallerIdentity credentials,
+            @Nullable SocketAddress connection,
+            @Nullable ResponseLanes lanes,
+            boolean inner) {
         this.lanes = lanes;
         this.inner = inner;
         this.connection = connection;
@@ -72,7 +75,7 @@ public final class Caller {
     }
 
     /** A context for inner calls that do not belong to a client's call, with the credentials to use. */
-    public static Context inContext(Credentials credentials) {
+    public static Context inContext(CallerIdentity credentials) {
         return Context.ROOT.withValue(CURRENT, new Caller(credentials));
     }
 
@@ -88,7 +91,7 @@ public final class Caller {
     }
 
     /** The credentials of the caller in a context that has one. */
-    public static Credentials credentialsIn(Context context) {
+    public static CallerIdentity credentialsIn(Context context) {
         return Objects.requireNonNull(CURRENT.get(context), "caller").credentials;
     }
 
@@ -115,7 +118,7 @@ public final class Caller {
     }
 
     /** The credentials that the call contains. */
-    Credentials credentials() {
+    CallerIdentity credentials() {
         return credentials;
     }
 
@@ -126,7 +129,7 @@ public final class Caller {
                 ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
             ConnectionMemory memory = call.getAttributes().get(ConnectionMemory.KEY);
             Caller caller = new Caller(
-                    new Credentials(
+                    new CallerIdentity(
                             tokenIn(metadata),
                             identifyingSession(call.getAttributes(), metadata),
                             call.getAttributes().get(CallAttributes.EVENT_LOOP)),

@@ -3,7 +3,7 @@ package dev.cairn.rpc;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.mvcc.range.StoreResponse;
@@ -42,7 +42,7 @@ public final class CallerProposer implements Proposer {
             proposer.propose(request, completion);
             return;
         }
-        Credentials credentials = caller.credentials();
+        CallerIdentity credentials = caller.credentials();
         Operation operation = Operation.of(request);
         if (operation != null && operation.administersUsers()) {
             access.checkRoot(credentials, completion.after(root -> proposeInTurn(credentials, request, completion)));
@@ -52,7 +52,7 @@ public final class CallerProposer implements Proposer {
     }
 
     private void proposeInTurn(
-            Credentials caller, InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
+            CallerIdentity caller, InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         Completion<StoreResponse> endingTurn = Completion.of(
                 applied -> {

@@ -4,11 +4,11 @@ import dev.cairn.admin.diagnosis.ClientLoads;
 import dev.cairn.admin.diagnosis.Doctor;
 import dev.cairn.admin.diagnosis.EventLog;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
+import dev.cairn.admin.diagnosis.MetricsHistory;
 import dev.cairn.admin.diagnosis.Texts;
-import dev.cairn.admin.diagnosis.Timeline;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.thread.NanoClock;
@@ -85,7 +85,7 @@ public final class DiagnosisCalls {
 
     /** The caller sees what the calls for events and clients would show it. */
     void diagnose(StreamObserver<Diagnosis> call) {
-        Credentials caller = Caller.current().credentials();
+        CallerIdentity caller = Caller.current().credentials();
         Consumer<Detail> answer = detail -> answer(call, diagnose(detail));
         ifPermitted(
                 Operation.EVENTS,
@@ -95,7 +95,7 @@ public final class DiagnosisCalls {
                 () -> answer.accept(Detail.PUBLIC));
     }
 
-    private void ifPermitted(Operation operation, Credentials caller, Runnable then, Runnable otherwise) {
+    private void ifPermitted(Operation operation, CallerIdentity caller, Runnable then, Runnable otherwise) {
         access.check(
                 operation,
                 NoArguments.getDefaultInstance(),
@@ -114,7 +114,7 @@ public final class DiagnosisCalls {
             response.addMembersBuilder()
                     .setId(row.getId())
                     .setName(Texts.name(row))
-                    .addAllSamples(Timeline.select(row.getReport().getSamplesList(), request));
+                    .addAllSamples(MetricsHistory.select(row.getReport().getSamplesList(), request));
         }
         return response.build();
     }

@@ -6,7 +6,7 @@ import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.lease.Renewal;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
@@ -43,7 +43,7 @@ final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest> {
     private final EarlyRenewals earlyRenewals;
     private final ResponseHeaders headers;
     private final Access access;
-    private final Credentials caller;
+    private final CallerIdentity caller;
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
 
     /** A refusal ends the call, and the client's end of stream may arrive after it. */

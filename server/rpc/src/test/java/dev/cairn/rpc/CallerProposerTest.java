@@ -8,7 +8,7 @@ import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.NoLeaseKeys;
@@ -94,7 +94,7 @@ class CallerProposerTest {
     }
 
     private void proposeAs(String user, InternalRaftRequest.Builder request) {
-        Credentials login = new Credentials(user + "@" + users.snapshot().revision(), null, Runnable::run);
+        CallerIdentity login = new CallerIdentity(user + "@" + users.snapshot().revision(), null, Runnable::run);
         Caller.inContext(login).run(() -> proposer.propose(request, Completion.of(applied -> {}, refusals::add)));
     }
 

@@ -27,7 +27,7 @@ final class EventFactory {
     static String recorded(ActionRecord record, long revision, Map<ByteString, Event> changes) {
         Node node = at(record.node(), revision);
         Node prev = record.prevNode();
-        Event change = changes.get(Layout.file(node.path()));
+        Event change = changes.get(NodeLayout.file(node.path()));
         if (change != null && !node.dir() && !record.removes()) {
             node = node.withValue(change.getKv().getValue());
         }

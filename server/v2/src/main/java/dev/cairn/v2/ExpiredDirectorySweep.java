@@ -32,8 +32,8 @@ public final class ExpiredDirectorySweep {
     /** Runs one round; completes with the number of entries removed. */
     public CompletionStage<Integer> round() {
         RangeRequest due = RangeRequest.newBuilder()
-                .setKey(Layout.expiringFrom(0))
-                .setRangeEnd(Layout.expiringFrom(clocks.wallNanos()))
+                .setKey(NodeLayout.expiringFrom(0))
+                .setRangeEnd(NodeLayout.expiringFrom(clocks.wallNanos()))
                 .setLimit(ROUND)
                 .setSerializable(true)
                 .build();
@@ -49,13 +49,13 @@ public final class ExpiredDirectorySweep {
     }
 
     private CompletionStage<Boolean> sweep(KeyValue entry) {
-        String path = Layout.pathOfExpiring(entry.getKey());
+        String path = NodeLayout.pathOfExpiring(entry.getKey());
         TxnRequest read = TxnRequest.newBuilder()
-                .addSuccess(TxnOps.range(serializable(Layout.directory(path))))
-                .addSuccess(TxnOps.range(serializable(Layout.facts(path, true))))
+                .addSuccess(TxnOps.range(serializable(NodeLayout.directory(path))))
+                .addSuccess(TxnOps.range(serializable(NodeLayout.facts(path, true))))
                 .addSuccess(TxnOps.range(RangeRequest.newBuilder()
-                        .setKey(Layout.directory(path))
-                        .setRangeEnd(Layout.directoryEnd(path))
+                        .setKey(NodeLayout.directory(path))
+                        .setRangeEnd(NodeLayout.directoryEnd(path))
                         .setLimit(1)
                         .setKeysOnly(true)
                         .setSerializable(true)
@@ -67,7 +67,7 @@ public final class ExpiredDirectorySweep {
     private CompletionStage<Boolean> sweep(KeyValue entry, String path, TxnResponse found) {
         KeyValue marker = first(found, 0);
         KeyValue facts = first(found, 1);
-        long time = Layout.timeOfExpiring(entry.getKey());
+        long time = NodeLayout.timeOfExpiring(entry.getKey());
         if (marker != null) {
             if (Node.directory(path, marker, facts).expiration() == time) {
                 // The lease of the directory has not expired yet.
@@ -81,9 +81,9 @@ public final class ExpiredDirectorySweep {
         }
         if (first(found, 2) == null) {
             return v3.txn(TxnRequest.newBuilder()
-                            .addCompare(TxnOps.empty(Layout.directory(path), Layout.directoryEnd(path)))
+                            .addCompare(TxnOps.empty(NodeLayout.directory(path), NodeLayout.directoryEnd(path)))
                             .addSuccess(TxnOps.delete(entry.getKey()))
-                            .addSuccess(TxnOps.delete(Layout.facts(path, true), Layout.factsEnd(path)))
+                            .addSuccess(TxnOps.delete(NodeLayout.facts(path, true), NodeLayout.factsEnd(path)))
                             .build())
                     .thenApply(TxnResponse::getSucceeded);
         }

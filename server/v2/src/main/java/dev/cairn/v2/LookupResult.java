@@ -52,16 +52,16 @@ record LookupResult(
         List<String> above = Paths.above(path);
         List<ByteString> keys = new ArrayList<>();
         for (String directory : above) {
-            keys.add(Layout.directory(directory));
-            keys.add(Layout.file(directory));
+            keys.add(NodeLayout.directory(directory));
+            keys.add(NodeLayout.file(directory));
         }
-        keys.add(Layout.ACTION);
-        keys.add(Layout.facts(Paths.parent(path), true));
+        keys.add(NodeLayout.ACTION);
+        keys.add(NodeLayout.facts(Paths.parent(path), true));
         if (!path.isEmpty()) {
-            keys.add(Layout.directory(path));
-            keys.add(Layout.file(path));
-            keys.add(Layout.facts(path, true));
-            keys.add(Layout.facts(path, false));
+            keys.add(NodeLayout.directory(path));
+            keys.add(NodeLayout.file(path));
+            keys.add(NodeLayout.facts(path, true));
+            keys.add(NodeLayout.facts(path, false));
         }
         TxnRequest.Builder read = TxnRequest.newBuilder();
         for (ByteString key : keys) {

@@ -54,7 +54,7 @@ final class ReadRequest {
             v3.hold(3L * value.size());
         }
         CompletionStage<List<Node>> children = node.dir()
-                ? Listing.read(v3, found.path(), request.recursive(), false, found.revision())
+                ? DirectoryReader.read(v3, found.path(), request.recursive(), false, found.revision())
                 : CompletableFuture.completedFuture(List.of());
         return children.thenCompose(listed -> listed.isEmpty()
                 ? CompletableFuture.completedFuture(reply(found, node))

@@ -112,7 +112,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         // One revision earlier, since the events of the compacted revision itself are only partly known.
         watch[0] = v3.watch(
                 WatchCreateRequest.newBuilder()
-                        .setKey(Layout.ACTION)
+                        .setKey(NodeLayout.ACTION)
                         .setStartRevision(Math.max(1, from - 1))
                         .build(),
                 listener);
@@ -121,7 +121,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
     }
 
     private static RangeRequest action(long revision) {
-        return keyAt(Layout.ACTION, revision);
+        return keyAt(NodeLayout.ACTION, revision);
     }
 
     private static RangeRequest keyAt(ByteString key, long revision) {
@@ -142,8 +142,8 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         // The range also includes siblings whose names sort in between; they are filtered out later.
         V3Store.Watch open = v3.watch(
                 WatchCreateRequest.newBuilder()
-                        .setKey(request.path().isEmpty() ? Layout.directory("") : Layout.file(request.path()))
-                        .setRangeEnd(Layout.directoryEnd(request.path()))
+                        .setKey(request.path().isEmpty() ? NodeLayout.directory("") : NodeLayout.file(request.path()))
+                        .setRangeEnd(NodeLayout.directoryEnd(request.path()))
                         .setStartRevision(revision)
                         .setPrevKv(true)
                         .build(),
@@ -284,7 +284,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
     private void deliverEvents(List<Event> events) {
         Map<ByteString, Event> changes = new LinkedHashMap<>();
         for (Event event : events) {
-            String key = Layout.pathOfKey(event.getKv().getKey());
+            String key = NodeLayout.pathOfKey(event.getKv().getKey());
             String path = key.endsWith("/") ? key.substring(0, key.length() - 1) : key;
             if (path.equals(request.path()) || Paths.isBelow(path, request.path())) {
                 changes.put(event.getKv().getKey(), event);
@@ -321,9 +321,9 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
 
     private void sendBlindWrite(ActionRecord record, Map<ByteString, Event> changes, long revision) {
         String path = record.node().path();
-        KeyValue replaced = changes.getOrDefault(Layout.file(path), Event.getDefaultInstance())
+        KeyValue replaced = changes.getOrDefault(NodeLayout.file(path), Event.getDefaultInstance())
                 .getPrevKv();
-        v3.range(keyAt(Layout.facts(path, false), revision - 1)).whenComplete((facts, failure) -> {
+        v3.range(keyAt(NodeLayout.facts(path, false), revision - 1)).whenComplete((facts, failure) -> {
             if (ended) {
                 return;
             }
@@ -352,7 +352,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
         if (record.removes() && record.node().dir() && Paths.isBelow(watched, path)) {
             // A client waiting for a node is notified when a directory above is removed, provided that the node
             // existed.
-            return changes.containsKey(Layout.file(watched)) || changes.containsKey(Layout.directory(watched));
+            return changes.containsKey(NodeLayout.file(watched)) || changes.containsKey(NodeLayout.directory(watched));
         }
         return !record.swept() && isSeen(path, revision);
     }
@@ -375,7 +375,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
             read();
             return;
         }
-        String key = Layout.pathOfKey(change.getKv().getKey());
+        String key = NodeLayout.pathOfKey(change.getKv().getKey());
         boolean dir = key.endsWith("/");
         String path = dir ? key.substring(0, key.length() - 1) : key;
         if (!isSeen(path, revision)) {

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Commits concurrent writes to one path, in rounds. A round reads the path once, decides the oldest write, the head,
- * and sends its transaction together with those of the writes in the same {@link Pipeline}. Each transaction is correct
- * by its own conditions, even if the others are lost or reordered. A write whose conditions fail stays for the next
- * round. A head that keeps losing conflicts queues with a {@link WriteTicket}, and the batch waits with it.
+ * and sends its transaction together with those of the writes in the same {@link WritePipeline}. Each transaction is
+ * correct by its own conditions, even if the others are lost or reordered. A write whose conditions fail stays for the
+ * next round. A head that keeps losing conflicts queues with a {@link WriteTicket}, and the batch waits with it.
  *
  * <p>The first read for a head is serializable. A write is refused only after a linearizable read that began when the
  * write was already in the batch.
@@ -107,7 +107,8 @@ final class WriteBatch {
         if (!WriteRules.needsEmptyDirectory(head.request(), found)) {
             return CompletableFuture.completedStage(false);
         }
-        return Listing.read(v3, found.path(), false, true, found.revision()).thenApply(listed -> !listed.isEmpty());
+        return DirectoryReader.read(v3, found.path(), false, true, found.revision())
+                .thenApply(listed -> !listed.isEmpty());
     }
 
     private CompletionStage<@Nullable Void> decide(LookupResult found, boolean occupied) {
@@ -141,8 +142,8 @@ final class WriteBatch {
     }
 
     private List<Planned> plan(LookupResult found, boolean occupied) {
-        Pipeline pipeline = Pipeline.of(head.request(), found);
-        List<WriteRequest> chosen = pipeline == Pipeline.NONE ? List.of(head) : writesIn(pipeline, found);
+        WritePipeline pipeline = WritePipeline.of(head.request(), found);
+        List<WriteRequest> chosen = pipeline == WritePipeline.NONE ? List.of(head) : writesIn(pipeline, found);
         boolean blind = pipeline.overwrites() && (chosen.size() > 1 || conflicts > 0);
         List<Planned> round = new ArrayList<>();
         for (WriteRequest write : chosen) {
@@ -152,12 +153,14 @@ final class WriteBatch {
         return round;
     }
 
-    private List<WriteRequest> writesIn(Pipeline pipeline, LookupResult found) {
+    private List<WriteRequest> writesIn(WritePipeline pipeline, LookupResult found) {
         KeyValue old = found.raw();
         List<WriteRequest> chosen = new ArrayList<>();
         long bytes = 0;
         for (WriteRequest write : writes) {
-            if (bytes < ROUND_BYTES_MAX && !write.isAnswered() && Pipeline.of(write.request(), found) == pipeline) {
+            if (bytes < ROUND_BYTES_MAX
+                    && !write.isAnswered()
+                    && WritePipeline.of(write.request(), found) == pipeline) {
                 chosen.add(write);
                 bytes += write.request().value().size()
                         + (old == null ? 0 : old.getValue().size());

@@ -37,10 +37,10 @@ record WritePlan(
         TxnRequest.Builder txn =
                 TxnRequest.newBuilder().addAllCompare(conditions).addAllSuccess(changes);
         if (firstNew != null) {
-            txn.addFailure(TxnOps.range(Layout.directory(firstNew)));
+            txn.addFailure(TxnOps.range(NodeLayout.directory(firstNew)));
             txn.addFailure(TxnOps.range(RangeRequest.newBuilder()
-                    .setKey(Layout.after(Layout.directory(firstNew)))
-                    .setRangeEnd(Layout.directoryEnd(firstNew))
+                    .setKey(NodeLayout.after(NodeLayout.directory(firstNew)))
+                    .setRangeEnd(NodeLayout.directoryEnd(firstNew))
                     .setLimit(1)
                     .setKeysOnly(true)
                     .build()));
@@ -74,10 +74,10 @@ record WritePlan(
         Node gone = new Node(directory, true, null, 0, ended.created(), 0, 0, List.of());
         ActionRecord told = new ActionRecord(ActionRecord.EXPIRE, false, true, nowNanos, gone, ended);
         TxnRequest.Builder txn = TxnRequest.newBuilder()
-                .addCompare(TxnOps.created(Layout.directory(directory), 0))
-                .addSuccess(TxnOps.delete(Layout.directory(directory), Layout.directoryEnd(directory)))
-                .addSuccess(TxnOps.delete(Layout.facts(directory, true), Layout.factsEnd(directory)))
-                .addSuccess(TxnOps.put(Layout.ACTION, told.encode(), 0));
+                .addCompare(TxnOps.created(NodeLayout.directory(directory), 0))
+                .addSuccess(TxnOps.delete(NodeLayout.directory(directory), NodeLayout.directoryEnd(directory)))
+                .addSuccess(TxnOps.delete(NodeLayout.facts(directory, true), NodeLayout.factsEnd(directory)))
+                .addSuccess(TxnOps.put(NodeLayout.ACTION, told.encode(), 0));
         if (entry != null) {
             txn.addSuccess(TxnOps.delete(entry));
         }

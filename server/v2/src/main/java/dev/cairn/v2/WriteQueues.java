@@ -32,7 +32,7 @@ final class WriteQueues {
 
     /** Completes on the thread of the store's callbacks, on which it must also be called. */
     CompletionStage<Reply> submit(WriteRequest write, V3Store v3) {
-        if (!Pipeline.isCandidate(write.request())) {
+        if (!WritePipeline.isCandidate(write.request())) {
             // Usually one such write wins and the others are refused. In a queue, their refusals would delay the next.
             new WriteBatch(v3, write, count -> List.of()).run();
             return write.reply();

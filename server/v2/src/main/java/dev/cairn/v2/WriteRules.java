@@ -24,7 +24,7 @@ final class WriteRules {
     /**
      * How a write is sent.
      *
-     * @param position the number of writes in its {@link Pipeline} that are sent before it, from the same read
+     * @param position the number of writes in its {@link WritePipeline} that are sent before it, from the same read
      * @param exactName whether a new in-order key must fail if another v2 write takes the index that it is named after
      * @param blind whether a set or an update applies to whichever version of the file it finds
      */
@@ -106,7 +106,7 @@ final class WriteRules {
     /** An update depends only on the creation index. The first of a pipeline stores it for the others to compare. */
     private WritePlan blindUpdate() {
         long created = Objects.requireNonNull(found.node()).created();
-        ByteString key = Layout.facts(found.path(), false);
+        ByteString key = NodeLayout.facts(found.path(), false);
         KeyValue facts = found.facts();
         boolean needsFacts = facts != null || expiration != 0;
         boolean stored = facts != null && NodeMetadata.decode(facts.getValue()).created() == created;
@@ -123,18 +123,18 @@ final class WriteRules {
         String path = found.path();
         compareParents();
         conditions.add(TxnOps.created(
-                Layout.file(path), Objects.requireNonNull(found.raw()).getCreateRevision()));
-        conditions.add(TxnOps.created(Layout.directory(path), 0));
-        changes.add(TxnOps.range(Layout.file(path)));
-        changes.add(TxnOps.range(Layout.facts(path, false)));
+                NodeLayout.file(path), Objects.requireNonNull(found.raw()).getCreateRevision()));
+        conditions.add(TxnOps.created(NodeLayout.directory(path), 0));
+        changes.add(TxnOps.range(NodeLayout.file(path)));
+        changes.add(TxnOps.range(NodeLayout.facts(path, false)));
         PutRequest.Builder put = PutRequest.newBuilder()
-                .setKey(Layout.file(path))
+                .setKey(NodeLayout.file(path))
                 .setValue(request.value())
                 .setIgnoreValue(request.refresh())
                 .setLease(facts.lease());
         changes.add(RequestOp.newBuilder().setRequestPut(put).build());
         if (needsFacts) {
-            changes.add(TxnOps.put(Layout.facts(path, false), facts.encode(), facts.lease()));
+            changes.add(TxnOps.put(NodeLayout.facts(path, false), facts.encode(), facts.lease()));
         }
         Node node = new Node(path, false, request.value(), 0, facts.created(), facts.expiration(), 0, List.of());
         Node unknown = new Node(path, false, null, 0, 0, 0, 0, List.of());
@@ -154,9 +154,9 @@ final class WriteRules {
         int position = slot.position();
         String path = request.path() + "/" + String.format(Locale.ROOT, "%020d", found.revision() + 1 + position);
         if (slot.exactName()) {
-            compareWritten(Layout.ACTION, found.action(), position);
+            compareWritten(NodeLayout.ACTION, found.action(), position);
         }
-        ByteString guard = Layout.facts(request.path(), true);
+        ByteString guard = NodeLayout.facts(request.path(), true);
         KeyValue stored = found.parentFacts();
         NodeMetadata facts = stored == null ? NodeMetadata.NONE : NodeMetadata.decode(stored.getValue());
         long stamp = found.revision() * Slot.POSITIONS + position;
@@ -189,41 +189,42 @@ final class WriteRules {
         String firstNew = null;
         for (String directory : found.above().subList(there, found.above().size())) {
             firstNew = firstNew == null ? directory : firstNew;
-            changes.add(TxnOps.put(Layout.directory(directory), ByteString.EMPTY, 0));
+            changes.add(TxnOps.put(NodeLayout.directory(directory), ByteString.EMPTY, 0));
         }
         if (prev == null) {
-            conditions.add(TxnOps.created(Layout.file(firstNew == null ? path : firstNew), 0));
+            conditions.add(TxnOps.created(NodeLayout.file(firstNew == null ? path : firstNew), 0));
         } else {
-            conditions.add(TxnOps.modified(Layout.file(path), prev.modified()));
+            conditions.add(TxnOps.modified(NodeLayout.file(path), prev.modified()));
         }
         if (request.dir() && firstNew == null) {
             firstNew = path;
         }
         conditions.add(
                 firstNew == null
-                        ? TxnOps.created(Layout.directory(path), 0)
-                        : TxnOps.empty(Layout.directory(firstNew), Layout.directoryEnd(firstNew)));
+                        ? TxnOps.created(NodeLayout.directory(path), 0)
+                        : TxnOps.empty(NodeLayout.directory(firstNew), NodeLayout.directoryEnd(firstNew)));
         ByteString value = null;
         if (request.dir()) {
             if (prev != null) {
-                changes.add(TxnOps.delete(Layout.file(path)));
-                changes.add(TxnOps.delete(Layout.facts(path, false)));
+                changes.add(TxnOps.delete(NodeLayout.file(path)));
+                changes.add(TxnOps.delete(NodeLayout.facts(path, false)));
             }
-            changes.add(TxnOps.put(Layout.directory(path), ByteString.EMPTY, expires ? lease : 0));
+            changes.add(TxnOps.put(NodeLayout.directory(path), ByteString.EMPTY, expires ? lease : 0));
             changes.add(
                     expires
-                            ? TxnOps.put(Layout.facts(path, true), new NodeMetadata(0, lease, expiration).encode(), 0)
-                            : TxnOps.delete(Layout.facts(path, true)));
+                            ? TxnOps.put(
+                                    NodeLayout.facts(path, true), new NodeMetadata(0, lease, expiration).encode(), 0)
+                            : TxnOps.delete(NodeLayout.facts(path, true)));
             if (expires) {
                 changes.add(expiringEntry(path, 0));
             }
         } else {
             value = request.refresh() && prev != null ? Objects.requireNonNull(prev.value()) : request.value();
-            changes.add(TxnOps.put(Layout.file(path), value, expires ? lease : 0));
+            changes.add(TxnOps.put(NodeLayout.file(path), value, expires ? lease : 0));
             // A set replaces the node, although in v3 the key stays the same.
             if (expires || prev != null) {
                 NodeMetadata facts = expires ? new NodeMetadata(0, lease, expiration) : NodeMetadata.NONE;
-                changes.add(TxnOps.put(Layout.facts(path, false), facts.encode(), expires ? lease : 0));
+                changes.add(TxnOps.put(NodeLayout.facts(path, false), facts.encode(), expires ? lease : 0));
             }
         }
         Node node = new Node(path, request.dir(), value, 0, 0, expires ? expiration : 0, 0, List.of());
@@ -246,11 +247,11 @@ final class WriteRules {
         }
         compareParents();
         compareNode();
-        ByteString facts = Layout.facts(found.path(), true);
+        ByteString facts = NodeLayout.facts(found.path(), true);
         boolean expires = expiration != 0;
-        changes.add(TxnOps.put(Layout.directory(found.path()), ByteString.EMPTY, expires ? lease : 0));
+        changes.add(TxnOps.put(NodeLayout.directory(found.path()), ByteString.EMPTY, expires ? lease : 0));
         if (prev.expiration() != 0 && prev.expiration() != expiration) {
-            changes.add(TxnOps.delete(Layout.expiring(found.path(), prev.expiration())));
+            changes.add(TxnOps.delete(NodeLayout.expiring(found.path(), prev.expiration())));
         }
         if (expires) {
             changes.add(TxnOps.put(facts, new NodeMetadata(0, lease, expiration).encode(), 0));
@@ -265,7 +266,7 @@ final class WriteRules {
 
     /** The entry by which the directory is found after its lease has expired. */
     private RequestOp expiringEntry(String path, long created) {
-        return TxnOps.put(Layout.expiring(path, expiration), ByteString.copyFromUtf8(Long.toString(created)), 0);
+        return TxnOps.put(NodeLayout.expiring(path, expiration), ByteString.copyFromUtf8(Long.toString(created)), 0);
     }
 
     private WritePlan compareAndSwap() {
@@ -285,9 +286,9 @@ final class WriteRules {
         compareNode();
         ByteString value = request.refresh() ? Objects.requireNonNull(prev.value()) : request.value();
         boolean expires = expiration != 0;
-        changes.add(TxnOps.put(Layout.file(found.path()), value, expires ? lease : 0));
+        changes.add(TxnOps.put(NodeLayout.file(found.path()), value, expires ? lease : 0));
         boolean replaced = prev.created() != Objects.requireNonNull(found.raw()).getCreateRevision();
-        ByteString facts = Layout.facts(found.path(), false);
+        ByteString facts = NodeLayout.facts(found.path(), false);
         if (expires || replaced) {
             NodeMetadata now = new NodeMetadata(prev.created(), expires ? lease : 0, expires ? expiration : 0);
             changes.add(TxnOps.put(facts, now.encode(), expires ? lease : 0));
@@ -332,17 +333,17 @@ final class WriteRules {
                 // Keys left by expired directories are deleted too. Keys that were written since the read have not been
                 // checked.
                 conditions.add(TxnOps.unchangedSince(
-                        Layout.after(Layout.directory(path)), Layout.directoryEnd(path), found.revision()));
+                        NodeLayout.after(NodeLayout.directory(path)), NodeLayout.directoryEnd(path), found.revision()));
             }
-            changes.add(TxnOps.delete(Layout.directory(path), Layout.directoryEnd(path)));
-            changes.add(TxnOps.delete(Layout.facts(path, true), Layout.factsEnd(path)));
+            changes.add(TxnOps.delete(NodeLayout.directory(path), NodeLayout.directoryEnd(path)));
+            changes.add(TxnOps.delete(NodeLayout.facts(path, true), NodeLayout.factsEnd(path)));
             if (prev.expiration() != 0) {
-                changes.add(TxnOps.delete(Layout.expiring(path, prev.expiration())));
+                changes.add(TxnOps.delete(NodeLayout.expiring(path, prev.expiration())));
             }
         } else {
-            changes.add(TxnOps.delete(Layout.file(path)));
+            changes.add(TxnOps.delete(NodeLayout.file(path)));
             if (found.facts() != null) {
-                changes.add(TxnOps.delete(Layout.facts(path, false)));
+                changes.add(TxnOps.delete(NodeLayout.facts(path, false)));
             }
         }
         return plan(action, new Node(path, prev.dir(), null, 0, prev.created(), 0, 0, List.of()), prev, null);
@@ -372,7 +373,7 @@ final class WriteRules {
     private void compareParents() {
         for (int i = 0; i < found.markers().size(); i++) {
             conditions.add(TxnOps.created(
-                    Layout.directory(found.above().get(i)),
+                    NodeLayout.directory(found.above().get(i)),
                     found.markers().get(i).getCreateRevision()));
         }
     }
@@ -399,7 +400,7 @@ final class WriteRules {
 
     private WritePlan plan(String action, Node node, @Nullable Node prev, @Nullable String firstNew) {
         ActionRecord record = new ActionRecord(action, quiet(), false, nowNanos, node, prev);
-        changes.add(TxnOps.put(Layout.ACTION, record.encode(), 0));
+        changes.add(TxnOps.put(NodeLayout.ACTION, record.encode(), 0));
         return new WritePlan(null, conditions, changes, record, node, prev, firstNew);
     }
 

@@ -165,11 +165,11 @@ final class WriteTicket {
      * last compaction, and a ticket that was copied without its lease would delay its path for ever.
      */
     private ByteString oldestKey() {
-        return Layout.ticket(path, arrival - WriteRequest.LIMIT_NANOS, 0);
+        return NodeLayout.ticket(path, arrival - WriteRequest.LIMIT_NANOS, 0);
     }
 
     private ByteString key() {
-        return Layout.ticket(path, arrival, lease);
+        return NodeLayout.ticket(path, arrival, lease);
     }
 
     private long nanosUntil(long time) {

@@ -137,7 +137,7 @@ class ConcurrentWritesTest {
         }
 
         private void writeWithV3() {
-            String file = Layout.file("/d/a").toStringUtf8();
+            String file = NodeLayout.file("/d/a").toStringUtf8();
             while (random.nextInt(3) == 0) {
                 String key = random.nextInt(5) == 0 && cluster.store.keys().contains(file) ? file : "other";
                 cluster.store.put(key, "v3");

@@ -20,7 +20,7 @@ class ContentionTest {
     private final Session v2 = new Session();
 
     /** The ticket of a write to /a on another member, which came before all writes of a test. */
-    private final ByteString earlier = Layout.ticket("/a", v2.wallNanos() - 1, 1);
+    private final ByteString earlier = NodeLayout.ticket("/a", v2.wallNanos() - 1, 1);
 
     @AfterEach
     void assertNothingIsLeft() {
@@ -113,7 +113,7 @@ class ContentionTest {
     @Test
     void shouldPassAllAbandonedTicketsAtOnceAndInOrder() {
         List<ByteString> abandoned = LongStream.rangeClosed(1, 10)
-                .mapToObj(lease -> Layout.ticket("/a", v2.wallNanos() - lease, lease))
+                .mapToObj(lease -> NodeLayout.ticket("/a", v2.wallNanos() - lease, lease))
                 .toList();
         abandoned.forEach(ticket -> v2.store.put(ticket.toStringUtf8(), ""));
         List<CompletableFuture<String>> writes = List.of(queue("value=1"), queue("value=2"));

@@ -31,7 +31,7 @@ class PipeliningTest {
     void shouldShareRounds(
             int members, String method, String target, String others, double transactions, double rounds, int wait) {
         Load load = new Load(members);
-        load.writeElsewhere(others.equals("v2") ? Layout.ACTION.toStringUtf8() : "other");
+        load.writeElsewhere(others.equals("v2") ? NodeLayout.ACTION.toStringUtf8() : "other");
         for (int client = 0; client < CLIENTS; client++) {
             load.repeat(client % members, method, target);
         }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CertificateVerifier extends X509ExtendedTrustManager {
     private final Authorities authorities;
-    private final Supplier<Revocations> revoked;
+    private final Supplier<RevokedSerials> revoked;
     private final AllowedNames allowed;
 
     /** Null in a verifier of clients. */
@@ -25,7 +25,7 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
 
     private CertificateVerifier(
             Authorities authorities,
-            Supplier<Revocations> revoked,
+            Supplier<RevokedSerials> revoked,
             AllowedNames allowed,
             @Nullable Supplier<@Nullable String> serverName) {
         this.authorities = authorities;
@@ -36,7 +36,7 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
 
     /** For listeners. The certificates must be issued for clients. None is revoked yet; see {@link #with}. */
     public static CertificateVerifier ofClients(Authorities authorities, AllowedNames allowed) {
-        return new CertificateVerifier(authorities, Revocations::none, allowed, null);
+        return new CertificateVerifier(authorities, RevokedSerials::none, allowed, null);
     }
 
     /**
@@ -46,16 +46,16 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
      */
     public static CertificateVerifier ofServers(
             Authorities authorities, AllowedNames allowed, Supplier<@Nullable String> expectedName) {
-        return new CertificateVerifier(authorities, Revocations::none, allowed, expectedName);
+        return new CertificateVerifier(authorities, RevokedSerials::none, allowed, expectedName);
     }
 
     /** Returns a verifier with these revocations; this one if it has them already. */
-    public CertificateVerifier with(Revocations current) {
+    public CertificateVerifier with(RevokedSerials current) {
         return current == revoked.get() ? this : following(() -> current);
     }
 
     /** Returns a verifier that asks for the revocations at each check. */
-    public CertificateVerifier following(Supplier<Revocations> current) {
+    public CertificateVerifier following(Supplier<RevokedSerials> current) {
         return new CertificateVerifier(authorities, current, allowed, serverName);
     }
 

@@ -206,7 +206,9 @@ public final class ResponseReservation implements AutoCloseable {
         }
     }
 
-    /** Makes the caller the owner: {@link #close} does nothing from now on, and {@link #closeAsOwner} must be called. */
+    /**
+     * Makes the caller the owner: {@link #close} does nothing from now on, and {@link #closeAsOwner} must be called.
+     */
     public ResponseReservation handOver() {
         if (account != null) {
             handedOver = true;

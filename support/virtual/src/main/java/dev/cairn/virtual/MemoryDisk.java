@@ -8,14 +8,14 @@ import org.jspecify.annotations.Nullable;
  * each open channel is to be used by one thread at a time.
  */
 public sealed class MemoryDisk permits PowerCutDisk {
-    private final Node.Directory root = new Node.Directory();
+    private final Inode.Directory root = new Inode.Directory();
     private final MemoryFileSystem files = new MemoryFileSystem(this);
 
     public FileSystem fileSystem() {
         return files;
     }
 
-    Node.Directory root() {
+    Inode.Directory root() {
         return root;
     }
 
@@ -24,28 +24,28 @@ public sealed class MemoryDisk permits PowerCutDisk {
         return 0;
     }
 
-    void write(Node.File file, long at, byte[] bytes) {
+    void write(Inode.File file, long at, byte[] bytes) {
         file.visible.write(at, unlessZeros(bytes), 0, bytes.length);
     }
 
-    void truncate(Node.File file, long size) {
+    void truncate(Inode.File file, long size) {
         file.visible.truncate(size);
     }
 
-    void link(Node.Directory directory, String name, Node node) {
+    void link(Inode.Directory directory, String name, Inode node) {
         directory.visible.put(name, node);
     }
 
-    void unlink(Node.Directory directory, String name) {
+    void unlink(Inode.Directory directory, String name) {
         directory.visible.remove(name);
     }
 
-    void move(Node.Directory from, String name, Node.Directory to, String newName, Node node) {
+    void move(Inode.Directory from, String name, Inode.Directory to, String newName, Inode node) {
         unlink(from, name);
         link(to, newName, node);
     }
 
-    void sync(Node node) {}
+    void sync(Inode node) {}
 
     /** Returns null for zeros, which take no memory. */
     static byte @Nullable [] unlessZeros(byte[] bytes) {

@@ -12,23 +12,23 @@ import java.nio.channels.WritableByteChannel;
 /** An open file or directory of a {@link MemoryDisk}. Invalid after a restart of the machine. */
 final class MemoryFileChannel extends FileChannel {
     private final MemoryDisk disk;
-    private final Node node;
+    private final Inode node;
     private final boolean writable;
     private final int start;
     private long position;
 
-    MemoryFileChannel(MemoryDisk disk, Node node, boolean writable) {
+    MemoryFileChannel(MemoryDisk disk, Inode node, boolean writable) {
         this.disk = disk;
         this.node = node;
         this.writable = writable;
         this.start = disk.starts();
     }
 
-    private Node.File file() throws IOException {
+    private Inode.File file() throws IOException {
         if (disk.starts() != start) {
             throw new IllegalStateException("a program of before the power cut still runs");
         }
-        if (node instanceof Node.File file) {
+        if (node instanceof Inode.File file) {
             return file;
         }
         throw new IOException("is a directory");

@@ -111,10 +111,10 @@ final class MemoryFileSystem extends FileSystem {
         throw new UnsupportedOperationException();
     }
 
-    private @Nullable Node find(Path path) {
-        Node node = disk.root();
+    private @Nullable Inode find(Path path) {
+        Inode node = disk.root();
         for (String name : ((MemoryPath) path).names()) {
-            node = node instanceof Node.Directory directory ? directory.visible.get(name) : null;
+            node = node instanceof Inode.Directory directory ? directory.visible.get(name) : null;
             if (node == null) {
                 return null;
             }
@@ -122,17 +122,17 @@ final class MemoryFileSystem extends FileSystem {
         return node;
     }
 
-    private Node require(Path path) throws NoSuchFileException {
-        Node node = find(path);
+    private Inode require(Path path) throws NoSuchFileException {
+        Inode node = find(path);
         if (node == null) {
             throw new NoSuchFileException(path.toString());
         }
         return node;
     }
 
-    private Node.Directory parent(Path path) throws NoSuchFileException {
+    private Inode.Directory parent(Path path) throws NoSuchFileException {
         Path parent = path.getParent();
-        if (parent != null && require(parent) instanceof Node.Directory directory) {
+        if (parent != null && require(parent) instanceof Inode.Directory directory) {
             return directory;
         }
         throw new NoSuchFileException(path.toString());
@@ -167,7 +167,7 @@ final class MemoryFileSystem extends FileSystem {
         @Override
         public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
                 throws IOException {
-            Node node = find(path);
+            Inode node = find(path);
             boolean writable = options.contains(StandardOpenOption.WRITE);
             if (node != null && options.contains(StandardOpenOption.CREATE_NEW)) {
                 throw new FileAlreadyExistsException(path.toString());
@@ -176,10 +176,10 @@ final class MemoryFileSystem extends FileSystem {
                 if (!options.contains(StandardOpenOption.CREATE_NEW) && !options.contains(StandardOpenOption.CREATE)) {
                     throw new NoSuchFileException(path.toString());
                 }
-                node = new Node.File();
+                node = new Inode.File();
                 disk.link(parent(path), name(path), node);
             }
-            if (writable && options.contains(StandardOpenOption.TRUNCATE_EXISTING) && node instanceof Node.File file) {
+            if (writable && options.contains(StandardOpenOption.TRUNCATE_EXISTING) && node instanceof Inode.File file) {
                 disk.truncate(file, 0);
             }
             return new MemoryFileChannel(disk, node, writable);
@@ -195,7 +195,7 @@ final class MemoryFileSystem extends FileSystem {
         public DirectoryStream<Path> newDirectoryStream(Path path, DirectoryStream.Filter<? super Path> filter)
                 throws IOException {
             List<Path> found = new ArrayList<>();
-            if (require(path) instanceof Node.Directory directory) {
+            if (require(path) instanceof Inode.Directory directory) {
                 for (String name : directory.visible.keySet()) {
                     Path child = path.resolve(name);
                     if (filter.accept(child)) {
@@ -219,12 +219,12 @@ final class MemoryFileSystem extends FileSystem {
             if (find(path) != null) {
                 throw new FileAlreadyExistsException(path.toString());
             }
-            disk.link(parent(path), name(path), new Node.Directory());
+            disk.link(parent(path), name(path), new Inode.Directory());
         }
 
         @Override
         public void delete(Path path) throws IOException {
-            if (require(path) instanceof Node.Directory directory && !directory.visible.isEmpty()) {
+            if (require(path) instanceof Inode.Directory directory && !directory.visible.isEmpty()) {
                 throw new DirectoryNotEmptyException(path.toString());
             }
             disk.unlink(parent(path), name(path));
@@ -237,14 +237,14 @@ final class MemoryFileSystem extends FileSystem {
 
         @Override
         public void move(Path source, Path target, CopyOption... options) throws IOException {
-            Node there = find(target);
+            Inode there = find(target);
             List<CopyOption> how = List.of(options);
             boolean replaces =
                     how.contains(StandardCopyOption.REPLACE_EXISTING) || how.contains(StandardCopyOption.ATOMIC_MOVE);
             if (there != null && !replaces) {
                 throw new FileAlreadyExistsException(target.toString());
             }
-            if (there instanceof Node.Directory directory && !directory.visible.isEmpty()) {
+            if (there instanceof Inode.Directory directory && !directory.visible.isEmpty()) {
                 throw new DirectoryNotEmptyException(target.toString());
             }
             disk.move(parent(source), name(source), parent(target), name(target), require(source));
@@ -292,7 +292,7 @@ final class MemoryFileSystem extends FileSystem {
         }
     }
 
-    private record Attributes(Node node) implements PosixFileAttributes {
+    private record Attributes(Inode node) implements PosixFileAttributes {
         private static final FileTime BEGINNING = FileTime.fromMillis(0);
 
         @Override
@@ -312,12 +312,12 @@ final class MemoryFileSystem extends FileSystem {
 
         @Override
         public boolean isRegularFile() {
-            return node instanceof Node.File;
+            return node instanceof Inode.File;
         }
 
         @Override
         public boolean isDirectory() {
-            return node instanceof Node.Directory;
+            return node instanceof Inode.Directory;
         }
 
         @Override
@@ -332,7 +332,7 @@ final class MemoryFileSystem extends FileSystem {
 
         @Override
         public long size() {
-            return node instanceof Node.File file ? file.visible.size() : 0;
+            return node instanceof Inode.File file ? file.visible.size() : 0;
         }
 
         @Override

@@ -35,11 +35,11 @@ public final class PowerCutDisk extends MemoryDisk {
     }
 
     private abstract static sealed class Operation {
-        final Node on;
+        final Inode on;
         final long issuedAt;
         long syncedAt = Long.MAX_VALUE;
 
-        Operation(Node on, long issuedAt) {
+        Operation(Inode on, long issuedAt) {
             this.on = on;
             this.issuedAt = issuedAt;
         }
@@ -52,7 +52,7 @@ public final class PowerCutDisk extends MemoryDisk {
 
         final int length;
 
-        Write(Node.File on, long issuedAt, long at, byte @Nullable [] bytes, int length) {
+        Write(Inode.File on, long issuedAt, long at, byte @Nullable [] bytes, int length) {
             super(on, issuedAt);
             this.at = at;
             this.bytes = bytes;
@@ -63,7 +63,7 @@ public final class PowerCutDisk extends MemoryDisk {
     private static final class Truncate extends Operation {
         final long size;
 
-        Truncate(Node.File on, long issuedAt, long size) {
+        Truncate(Inode.File on, long issuedAt, long size) {
             super(on, issuedAt);
             this.size = size;
         }
@@ -71,18 +71,18 @@ public final class PowerCutDisk extends MemoryDisk {
 
     /** A change of names within a directory, or in two directories for a move. */
     private static final class Rename extends Operation {
-        final Node.@Nullable Directory fromDirectory;
+        final Inode.@Nullable Directory fromDirectory;
         final @Nullable String from;
         final @Nullable String to;
-        final @Nullable Node node;
+        final @Nullable Inode node;
 
         Rename(
-                Node.Directory toDirectory,
+                Inode.Directory toDirectory,
                 long issuedAt,
-                Node.@Nullable Directory fromDirectory,
+                Inode.@Nullable Directory fromDirectory,
                 @Nullable String from,
                 @Nullable String to,
-                @Nullable Node node) {
+                @Nullable Inode node) {
             super(toDirectory, issuedAt);
             this.fromDirectory = fromDirectory;
             this.from = from;
@@ -95,11 +95,11 @@ public final class PowerCutDisk extends MemoryDisk {
                 names(fromDirectory, durable).remove(from);
             }
             if (to != null && node != null) {
-                names((Node.Directory) on, durable).put(to, node);
+                names((Inode.Directory) on, durable).put(to, node);
             }
         }
 
-        private static Map<String, Node> names(Node.Directory directory, boolean durable) {
+        private static Map<String, Inode> names(Inode.Directory directory, boolean durable) {
             return durable ? directory.durable : directory.visible;
         }
     }
@@ -225,12 +225,12 @@ public final class PowerCutDisk extends MemoryDisk {
         starts++;
     }
 
-    private static void reset(Node.Directory directory) {
+    private static void reset(Inode.Directory directory) {
         directory.visible = new ConcurrentSkipListMap<>(directory.durable);
-        for (Node node : directory.visible.values()) {
-            if (node instanceof Node.Directory inner) {
+        for (Inode node : directory.visible.values()) {
+            if (node instanceof Inode.Directory inner) {
                 reset(inner);
-            } else if (node instanceof Node.File file) {
+            } else if (node instanceof Inode.File file) {
                 file.visible = new Content(file.durable);
             }
         }
@@ -238,9 +238,9 @@ public final class PowerCutDisk extends MemoryDisk {
 
     private static void apply(Operation operation) {
         if (operation instanceof Write write) {
-            ((Node.File) write.on).durable.write(write.at, write.bytes, 0, write.length);
+            ((Inode.File) write.on).durable.write(write.at, write.bytes, 0, write.length);
         } else if (operation instanceof Truncate truncate) {
-            ((Node.File) truncate.on).durable.truncate(truncate.size);
+            ((Inode.File) truncate.on).durable.truncate(truncate.size);
         } else if (operation instanceof Rename rename) {
             rename.apply(true);
         }
@@ -248,7 +248,7 @@ public final class PowerCutDisk extends MemoryDisk {
 
     private void applySectors(Operation operation) {
         if (operation instanceof Write write) {
-            Content content = ((Node.File) write.on).durable;
+            Content content = ((Inode.File) write.on).durable;
             int done = 0;
             while (done < write.length) {
                 // Sectors are aligned on the disk, not relative to the write.
@@ -268,7 +268,7 @@ public final class PowerCutDisk extends MemoryDisk {
         long end = (write.at / SECTOR + sectors) * SECTOR;
         int length = (int) Math.min(write.length, Math.max(0, end - write.at));
         if (length > 0) {
-            ((Node.File) write.on).durable.write(write.at, write.bytes, 0, length);
+            ((Inode.File) write.on).durable.write(write.at, write.bytes, 0, length);
         }
     }
 
@@ -280,7 +280,7 @@ public final class PowerCutDisk extends MemoryDisk {
     }
 
     @Override
-    void write(Node.File file, long at, byte[] bytes) {
+    void write(Inode.File file, long at, byte[] bytes) {
         beforeOperation();
         Write write = new Write(file, freeAt(), at, unlessZeros(bytes), bytes.length);
         file.visible.write(at, write.bytes, 0, bytes.length);
@@ -288,26 +288,26 @@ public final class PowerCutDisk extends MemoryDisk {
     }
 
     @Override
-    void truncate(Node.File file, long size) {
+    void truncate(Inode.File file, long size) {
         beforeOperation();
         file.visible.truncate(size);
         journal.add(new Truncate(file, freeAt(), size));
     }
 
     @Override
-    void link(Node.Directory directory, String name, Node node) {
+    void link(Inode.Directory directory, String name, Inode node) {
         beforeOperation();
         rename(new Rename(directory, freeAt(), null, null, name, node));
     }
 
     @Override
-    void unlink(Node.Directory directory, String name) {
+    void unlink(Inode.Directory directory, String name) {
         beforeOperation();
         rename(new Rename(directory, freeAt(), directory, name, null, null));
     }
 
     @Override
-    void move(Node.Directory from, String name, Node.Directory to, String newName, Node node) {
+    void move(Inode.Directory from, String name, Inode.Directory to, String newName, Inode node) {
         beforeOperation();
         rename(new Rename(to, freeAt(), from, name, newName, node));
     }
@@ -318,7 +318,7 @@ public final class PowerCutDisk extends MemoryDisk {
     }
 
     @Override
-    void sync(Node node) {
+    void sync(Inode node) {
         cut |= tearing;
         beforeOperation();
         if (lying) {
@@ -341,7 +341,7 @@ public final class PowerCutDisk extends MemoryDisk {
         }
         boolean inOrder = true;
         List<Operation> rest = new ArrayList<>();
-        List<Node> waiting = new ArrayList<>();
+        List<Inode> waiting = new ArrayList<>();
         for (Operation operation : journal) {
             // A change of names may affect two directories, so these changes must stay in order.
             boolean name = operation instanceof Rename;

@@ -10,7 +10,7 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.Watch;
-import dev.cairn.clientcore.calls.Calls;
+import dev.cairn.clientcore.calls.ClientRpcs;
 import dev.cairn.clientcore.calls.Pending;
 import dev.cairn.proto.authpb.UserAddOptions;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
@@ -48,7 +48,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Builds the request for each method of {@link EtcdAdmin}, and says whether it may be repeated. Immutable. */
-record AdminCalls(Calls calls) {
+record AdminCalls(ClientRpcs calls) {
     Pending<List<Member>> members() {
         return calls.repeatable(
                 ClusterGrpc.getMemberListMethod(),

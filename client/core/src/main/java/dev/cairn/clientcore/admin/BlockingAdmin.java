@@ -2,7 +2,7 @@ package dev.cairn.clientcore.admin;
 
 import dev.cairn.client.EtcdAdmin;
 import dev.cairn.client.KeyRange;
-import dev.cairn.clientcore.calls.Calls;
+import dev.cairn.clientcore.calls.ClientRpcs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.List;
 public final class BlockingAdmin implements EtcdAdmin {
     private final AdminCalls calls;
 
-    public BlockingAdmin(Calls engine) {
+    public BlockingAdmin(ClientRpcs engine) {
         calls = new AdminCalls(engine);
     }
 

@@ -1,7 +1,7 @@
 package dev.cairn.clientcore.leases;
 
 import dev.cairn.client.Leases;
-import dev.cairn.clientcore.calls.Calls;
+import dev.cairn.clientcore.calls.ClientRpcs;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -10,7 +10,7 @@ import java.util.Optional;
 public final class BlockingLeases implements Leases {
     private final LeaseCalls calls;
 
-    public BlockingLeases(Calls engine) {
+    public BlockingLeases(ClientRpcs engine) {
         calls = new LeaseCalls(engine);
     }
 

@@ -3,7 +3,7 @@ package dev.cairn.clientcore.leases;
 import dev.cairn.client.Keys;
 import dev.cairn.client.Leases;
 import dev.cairn.client.Leases.TimeToLive;
-import dev.cairn.clientcore.calls.Calls;
+import dev.cairn.clientcore.calls.ClientRpcs;
 import dev.cairn.clientcore.calls.Pending;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Builds the request for each method of {@link Leases}, and says whether it may be repeated. Immutable. */
-record LeaseCalls(Calls calls) {
+record LeaseCalls(ClientRpcs calls) {
     Pending<Long> grant(Duration ttl) {
         return calls.repeatable(
                 LeaseGrpc.getLeaseGrantMethod(),

@@ -2,7 +2,7 @@ package dev.cairn.clientcore.leases;
 
 import dev.cairn.client.AsyncLeases;
 import dev.cairn.client.Leases.TimeToLive;
-import dev.cairn.clientcore.calls.Calls;
+import dev.cairn.clientcore.calls.ClientRpcs;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 public final class NonBlockingLeases implements AsyncLeases {
     private final LeaseCalls calls;
 
-    public NonBlockingLeases(Calls engine) {
+    public NonBlockingLeases(ClientRpcs engine) {
         calls = new LeaseCalls(engine);
     }
 

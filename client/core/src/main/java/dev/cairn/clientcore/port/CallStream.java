@@ -10,7 +10,7 @@ public interface CallStream<Q> {
     /** Receives the events of a call. It runs on the transport's threads, and must not block. */
     interface Listener<R> {
         /** The listener must read or discard the reply, also if it comes after {@link #onClose}. */
-        void onReply(Reply<R> reply);
+        void onReply(UndecodedResponse<R> reply);
 
         /** The call has ended. This is called once. */
         void onClose(Status status);

@@ -1,6 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
-import static dev.cairn.admin.diagnosis.Examination.vitals;
+import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
 import static dev.cairn.admin.diagnosis.UpkeepRules.findingOf;
 
 import dev.cairn.proto.cairnpb.BackupStatus;
@@ -26,7 +26,7 @@ final class BackupRules {
 
     private BackupRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster) {
+    static List<Finding.Builder> findings(ClusterReports cluster) {
         boolean anyWrites =
                 !cluster.membersThat(member -> backups(member).getWriting()).isEmpty();
         List<Finding.Builder> findings = new ArrayList<>();
@@ -44,7 +44,7 @@ final class BackupRules {
     /**
      * Warns of different keys. An operator who has kept the key of one member could not restore the others' uploads.
      */
-    private static Optional<Finding.Builder> differentKeys(Examination cluster) {
+    private static Optional<Finding.Builder> differentKeys(ClusterReports cluster) {
         List<MemberOverview> encrypting =
                 cluster.membersThat(member -> !backups(member).getKeyId().isEmpty());
         if (encrypting.stream()
@@ -89,7 +89,7 @@ final class BackupRules {
         return Texts.name(member) + " uploads nothing: the backups are encrypted, and it has no --backup-key-file";
     }
 
-    private static Optional<Finding.Builder> stale(Examination cluster, MemberOverview member) {
+    private static Optional<Finding.Builder> stale(ClusterReports cluster, MemberOverview member) {
         String name = Texts.name(member);
         BackupStatus backups = backups(member);
         List<String> evidence = new ArrayList<>();

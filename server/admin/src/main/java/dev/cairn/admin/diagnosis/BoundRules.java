@@ -55,10 +55,10 @@ final class BoundRules {
 
     private BoundRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster, Detail detail) {
+    static List<Finding.Builder> findings(ClusterReports cluster, Detail detail) {
         List<Finding.Builder> findings = new ArrayList<>();
         for (MemberOverview member : cluster.members()) {
-            for (Resource resource : Examination.vitals(member).getResourcesList()) {
+            for (Resource resource : ClusterReports.vitals(member).getResourcesList()) {
                 Bound.of(resource)
                         .filter(bound -> resource.getUsedCount() > 0)
                         .flatMap(bound -> resource.getLimit() > 0
@@ -112,7 +112,7 @@ final class BoundRules {
      * those are reported only for the leader.
      */
     private static Optional<Finding.Builder> growing(
-            Examination cluster, MemberOverview member, Bound bound, Resource resource) {
+            ClusterReports cluster, MemberOverview member, Bound bound, Resource resource) {
         return PERIODS.stream()
                 .filter(period -> bound != Bound.LEASES || member.getId() == cluster.leader())
                 .filter(period -> steadyGrowth(resource, period) >= COUNT_GROWTH_MIN)
@@ -152,12 +152,12 @@ final class BoundRules {
      * Names the clients that hold the most of a resource. For leases, the clients of all members count, because a lease
      * takes memory on every member.
      */
-    private static List<String> holders(Examination cluster, MemberOverview member, Resource resource) {
+    private static List<String> holders(ClusterReports cluster, MemberOverview member, Resource resource) {
         Bound bound = Bound.of(resource).orElseThrow();
         boolean shared = bound == Bound.LEASES || bound == Bound.LEASE_MEMORY;
         return (shared ? cluster.members() : List.of(member))
                 .stream()
-                        .flatMap(each -> Examination.vitals(each).getResourcesList().stream())
+                        .flatMap(each -> ClusterReports.vitals(each).getResourcesList().stream())
                         .filter(each -> each.getName().equals(resource.getName()))
                         .flatMap(each -> each.getHoldersList().stream())
                         .filter(holder -> holder.getCount() > 1)
@@ -173,7 +173,7 @@ final class BoundRules {
      * only refuses writes.
      */
     private static Optional<Finding.Builder> fileAgainstDisk(MemberOverview member, Detail detail) {
-        Vitals vitals = Examination.vitals(member);
+        Vitals vitals = ClusterReports.vitals(member);
         long quota = member.getReport().getDbQuotaBytes();
         long room = vitals.getFileBytes() + vitals.getDiskFreeBytes();
         if (vitals.getResourcesCount() == 0 || vitals.getDiskBytes() == 0 || quota <= room) {

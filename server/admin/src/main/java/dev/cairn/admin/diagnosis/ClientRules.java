@@ -24,10 +24,10 @@ final class ClientRules {
 
     private ClientRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster) {
+    static List<Finding.Builder> findings(ClusterReports cluster) {
         List<Finding.Builder> findings = new ArrayList<>(heaviest(cluster));
         for (MemberOverview member : cluster.members()) {
-            Window minute = Examination.window(member, Windows.MINUTE_SECONDS);
+            Window minute = ClusterReports.window(member, Windows.MINUTE_SECONDS);
             for (Tally calls : minute.getCostlyCallsList()) {
                 for (CostlyCall call : CostlyCall.values()) {
                     if (call.text.equals(calls.getText()) && calls.getCount() >= call.least) {
@@ -42,7 +42,7 @@ final class ClientRules {
         return findings;
     }
 
-    private static List<Finding.Builder> heaviest(Examination cluster) {
+    private static List<Finding.Builder> heaviest(ClusterReports cluster) {
         ClientsResponse clients = ClientLoads.ofCluster(cluster.members());
         double total = ClientLoads.weight(clients.getTotal());
         if (total < TOTAL_WEIGHT_MIN) {

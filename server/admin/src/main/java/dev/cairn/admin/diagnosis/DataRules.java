@@ -21,14 +21,14 @@ import java.util.function.BinaryOperator;
 final class DataRules {
     private DataRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster, Detail detail) {
+    static List<Finding.Builder> findings(ClusterReports cluster, Detail detail) {
         Finding.Builder finding =
                 FindingKind.DIFFERENT_DATA.finding(Severity.CRITICAL, "The members have different data");
         // A member that has stopped is known only from the reports of its peers.
         Map<Long, MemberData> newest = new LinkedHashMap<>();
         List<MemberOverview> members = cluster.members();
         for (MemberOverview member : members) {
-            for (MemberData data : Examination.vitals(member).getDataList()) {
+            for (MemberData data : ClusterReports.vitals(member).getDataList()) {
                 newest.merge(
                         data.getMember(),
                         data,
@@ -60,7 +60,7 @@ final class DataRules {
     }
 
     private static void addReported(MemberOverview member, Map<List<Long>, String> differences) {
-        for (MemberData peer : Examination.vitals(member).getDataList()) {
+        for (MemberData peer : ClusterReports.vitals(member).getDataList()) {
             if (peer.getDiffersIndex() != 0) {
                 differences.putIfAbsent(pair(member.getId(), peer.getMember()), describe(peer));
             }
@@ -81,8 +81,8 @@ final class DataRules {
     private static void addCompacted(MemberOverview one, MemberOverview other, Map<List<Long>, String> differences) {
         CompactionHash newest = CompactionHash.getDefaultInstance();
         boolean differs = false;
-        for (CompactionHash ours : Examination.vitals(one).getCompactionHashesList()) {
-            for (CompactionHash theirs : Examination.vitals(other).getCompactionHashesList()) {
+        for (CompactionHash ours : ClusterReports.vitals(one).getCompactionHashesList()) {
+            for (CompactionHash theirs : ClusterReports.vitals(other).getCompactionHashesList()) {
                 if (ours.getRevision() == theirs.getRevision()
                         && ours.getPreviousRevision() == theirs.getPreviousRevision()
                         && ours.getRevision() > newest.getRevision()) {
@@ -102,7 +102,7 @@ final class DataRules {
         return List.of(Math.min(one, other), Math.max(one, other));
     }
 
-    private static String name(Examination cluster, long id) {
+    private static String name(ClusterReports cluster, long id) {
         return cluster.members().stream()
                 .filter(member -> member.getId() == id)
                 .map(Texts::name)

@@ -43,7 +43,7 @@ public final class Doctor {
     public static Diagnosis diagnose(long asker, List<MemberOverview> rows, UsageResponse usage, Detail detail) {
         // Remove what the caller must not see before the rules run, so that no finding can reveal it. Settings stay in
         // the reports, so the rules that show them take the detail as an argument.
-        Examination cluster = new Examination(
+        ClusterReports cluster = new ClusterReports(
                 asker, rows.stream().map(row -> visible(row, detail)).toList());
         boolean clientsSuffer = SymptomRules.clientsSuffer(cluster);
         boolean crowded = cluster.highest(Vitals::getFullQueuesCount) + cluster.highest(Vitals::getSlowWatchers) > 0;
@@ -67,14 +67,14 @@ public final class Doctor {
                 .toList();
         Diagnosis.Builder diagnosis = Diagnosis.newBuilder()
                 .setTimeMillis(cluster.member(asker)
-                        .map(member -> Examination.vitals(member).getTimeMillis())
+                        .map(member -> ClusterReports.vitals(member).getTimeMillis())
                         .orElse(0L))
                 .setMember(asker)
                 .setLeader(cluster.leader())
                 .setTerm(cluster.highest(Vitals::getTerm))
                 .setDetail(detail)
                 .addAllFindings(Causes.related(sorted(findings)))
-                .addAllAlarms(Examination.vitals(cluster.newest()).getAlarmsList());
+                .addAllAlarms(ClusterReports.vitals(cluster.newest()).getAlarmsList());
         for (MemberOverview member : cluster.members()) {
             MemberOverview.Builder shown = member.toBuilder().clearConfirmedMembership();
             if (member.getReport().hasVitals()) {

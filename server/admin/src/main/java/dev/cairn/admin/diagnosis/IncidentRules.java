@@ -64,10 +64,10 @@ final class IncidentRules {
         return new Rule(1, kind, Severity.CRITICAL, summary);
     }
 
-    static List<Finding.Builder> findings(Examination cluster) {
+    static List<Finding.Builder> findings(ClusterReports cluster) {
         List<Finding.Builder> findings = new ArrayList<>();
         for (MemberOverview member : cluster.members()) {
-            for (Tally seen : Examination.vitals(member).getIncidentsList()) {
+            for (Tally seen : ClusterReports.vitals(member).getIncidentsList()) {
                 Stream.of(Incident.values())
                         .filter(incident -> incident.name().equals(seen.getText()))
                         .map(IncidentRules::ruleOf)
@@ -81,7 +81,7 @@ final class IncidentRules {
     /** During a repair, messages from and to the removed member ID are expected. */
     private static boolean isOfRepair(Rule rule, MemberOverview member) {
         return rule.kind() == FindingKind.FOREIGN_PEER
-                && Examination.vitals(member).getRecentRepair();
+                && ClusterReports.vitals(member).getRecentRepair();
     }
 
     private static Finding.Builder finding(Rule rule, MemberOverview member, Tally seen) {

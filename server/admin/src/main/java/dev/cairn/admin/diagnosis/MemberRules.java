@@ -1,6 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
-import static dev.cairn.admin.diagnosis.Examination.vitals;
+import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
 
 import dev.cairn.member.api.Runbook;
 import dev.cairn.proto.cairnpb.Finding;
@@ -35,7 +35,7 @@ final class MemberRules {
 
     private MemberRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster) {
+    static List<Finding.Builder> findings(ClusterReports cluster) {
         List<Finding.Builder> findings = new ArrayList<>();
         if (cluster.leader() == 0) {
             findings.add(noLeader(cluster));
@@ -61,16 +61,16 @@ final class MemberRules {
      * The leadership transfers that the member has seen. Earlier releases do not count them, so the highest count of
      * the other members is used instead.
      */
-    private static long handOvers(Examination cluster, MemberOverview member) {
+    private static long handOvers(ClusterReports cluster, MemberOverview member) {
         return member.getInstance() == 0
                 ? cluster.highest(Vitals::getHandOvers)
                 : vitals(member).getHandOvers();
     }
 
-    private static Finding.Builder noLeader(Examination cluster) {
+    private static Finding.Builder noLeader(ClusterReports cluster) {
         List<MemberOverview> voters = cluster.membersThat(member -> !member.getLearner());
         List<MemberOverview> silent =
-                voters.stream().filter(voter -> !Examination.responds(voter)).toList();
+                voters.stream().filter(voter -> !ClusterReports.responds(voter)).toList();
         Finding.Builder finding = FindingKind.NO_LEADER
                 .finding(
                         Severity.CRITICAL,
@@ -93,7 +93,7 @@ final class MemberRules {
         return finding.addEvidence("writes, logins and linearizable reads fail");
     }
 
-    private static Optional<Finding.Builder> ofState(Examination cluster, MemberOverview member) {
+    private static Optional<Finding.Builder> ofState(ClusterReports cluster, MemberOverview member) {
         String name = "Member " + Texts.name(member);
         Finding.Builder finding = switch (member.getState()) {
             case DOWN ->
@@ -134,7 +134,7 @@ final class MemberRules {
     }
 
     /** The finding for a member that knows no leader while others do. */
-    private static Finding.Builder withoutLeader(Examination cluster, MemberOverview member, String name) {
+    private static Finding.Builder withoutLeader(ClusterReports cluster, MemberOverview member, String name) {
         if (member.getId() == cluster.leader()) {
             return FindingKind.MEMBER_CUT_OFF
                     .finding(Severity.WARNING, name + " has stepped down as the leader")
@@ -146,7 +146,7 @@ final class MemberRules {
                 .addEvidence("it knows no leader, while others follow " + cluster.name(cluster.leader()));
     }
 
-    private static Finding.@Nullable Builder ofObstacle(Examination cluster, MemberOverview member) {
+    private static Finding.@Nullable Builder ofObstacle(ClusterReports cluster, MemberOverview member) {
         String name = Texts.name(member);
         return switch (member.getObstacle()) {
             case CERTIFICATE -> refusedCertificate(name, cluster.askerName()).addEvidence(silence(cluster, member));
@@ -165,18 +165,18 @@ final class MemberRules {
                 Severity.WARNING, "Member " + member + " runs, but a certificate keeps it apart from " + peer);
     }
 
-    private static int spareVoters(Examination cluster) {
+    private static int spareVoters(ClusterReports cluster) {
         List<MemberOverview> voters = cluster.membersThat(member -> !member.getLearner());
         int responding = (int) voters.stream().filter(cluster::runs).count();
         return responding - (voters.size() / 2 + 1);
     }
 
-    private static String silence(Examination cluster, MemberOverview member) {
+    private static String silence(ClusterReports cluster, MemberOverview member) {
         return cluster.askerName() + " gets no report from it"
                 + (member.getError().isEmpty() ? "" : ": " + member.getError());
     }
 
-    private static String progress(Examination cluster, MemberOverview member) {
+    private static String progress(ClusterReports cluster, MemberOverview member) {
         return "it has applied " + member.getReport().getAppliedIndex() + " of "
                 + cluster.highest(Vitals::getCommittedIndex) + " entries";
     }
@@ -195,8 +195,8 @@ final class MemberRules {
 
     /** Checks the longer windows, which reveal a slow disk that gets few writes, or one that stalls only at times. */
     private static Optional<Finding.Builder> slowForLonger(MemberOverview member, Finding.Builder finding) {
-        Window minute = Examination.window(member, Windows.MINUTE_SECONDS);
-        Window longer = Examination.window(member, Windows.LONG_SECONDS);
+        Window minute = ClusterReports.window(member, Windows.MINUTE_SECONDS);
+        Window longer = ClusterReports.window(member, Windows.LONG_SECONDS);
         Latency syncs = minute.getSyncs();
         if (syncs.getCount() >= MEDIAN_SYNCS_MIN
                 && (syncs.getP50Micros() >= SLOW_MEDIAN_MICROS || syncs.getP99Micros() > 2 * SLOW_P99_MICROS)) {
@@ -218,7 +218,7 @@ final class MemberRules {
                 && minute.getCommits().getP50Micros() > SLOW_COMMIT_MICROS) {
             finding.addEvidence(
                     "commits of the store" + SymptomRules.during(minute) + ": " + Texts.latency(minute.getCommits()));
-        } else if (Examination.hasWarmedUp(member)
+        } else if (ClusterReports.hasWarmedUp(member)
                 && longer.getCommits().getCount() >= Windows.LONG_SECONDS
                 && longer.getCommits().getP99Micros() > SLOW_COMMIT_MICROS) {
             finding.addEvidence(

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 final class MembershipRules {
     private MembershipRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster, Detail detail) {
+    static List<Finding.Builder> findings(ClusterReports cluster, Detail detail) {
         List<Map<List<ListedMember>, List<MemberOverview>>> comparisons = new ArrayList<>();
         comparisons.add(byList(cluster.members(), MemberOverview::getConfirmedMembershipList));
         // Without a leader no list is confirmed, but members that have applied the same entries must agree.
@@ -26,7 +26,7 @@ final class MembershipRules {
                 .collect(Collectors.groupingBy(member -> member.getReport().getAppliedIndex()))
                 .values()
                 .forEach(level -> comparisons.add(
-                        byList(level, member -> Examination.vitals(member).getMembershipList())));
+                        byList(level, member -> ClusterReports.vitals(member).getMembershipList())));
         return comparisons.stream()
                 .filter(sides -> sides.size() > 1)
                 .limit(1)
@@ -36,7 +36,7 @@ final class MembershipRules {
 
     /** A member reads its list and its index one after the other, so they fit only while it has nothing to apply. */
     private static boolean standsStill(MemberOverview member) {
-        Vitals vitals = Examination.vitals(member);
+        Vitals vitals = ClusterReports.vitals(member);
         long applied = member.getReport().getAppliedIndex();
         return vitals.getLeader() == 0
                 && applied > 0

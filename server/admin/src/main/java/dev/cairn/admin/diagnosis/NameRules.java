@@ -17,25 +17,25 @@ final class NameRules {
 
     private NameRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster) {
-        return cluster.membersThat(member -> Examination.vitals(member).getLookupsCount() > 0).stream()
+    static List<Finding.Builder> findings(ClusterReports cluster) {
+        return cluster.membersThat(member -> ClusterReports.vitals(member).getLookupsCount() > 0).stream()
                 .map(member -> finding(cluster, member))
                 .toList();
     }
 
     static boolean isSlow(MemberOverview member) {
-        return Examination.vitals(member).getLookupsList().stream().anyMatch(NameLookup::getSlow);
+        return ClusterReports.vitals(member).getLookupsList().stream().anyMatch(NameLookup::getSlow);
     }
 
     /** Whether another member is slow to look up the host of this one. */
-    static boolean delaysContact(Examination cluster, MemberOverview member) {
+    static boolean delaysContact(ClusterReports cluster, MemberOverview member) {
         return cluster.members().stream()
-                .flatMap(other -> Examination.vitals(other).getLookupsList().stream())
+                .flatMap(other -> ClusterReports.vitals(other).getLookupsList().stream())
                 .anyMatch(lookup -> lookup.getSlow() && lookup.getMember() == member.getId());
     }
 
-    private static Finding.Builder finding(Examination cluster, MemberOverview member) {
-        Vitals vitals = Examination.vitals(member);
+    private static Finding.Builder finding(ClusterReports cluster, MemberOverview member) {
+        Vitals vitals = ClusterReports.vitals(member);
         boolean slow = isSlow(member);
         boolean connected = cluster.leader() != 0
                 && vitals.getLinksList().stream().allMatch(link -> link.getReached() && link.getActive());
@@ -50,7 +50,7 @@ final class NameRules {
                         .toList());
     }
 
-    private static String text(Examination cluster, NameLookup lookup) {
+    private static String text(ClusterReports cluster, NameLookup lookup) {
         String role =
                 lookup.getMember() == 0 ? "for a peer's certificate" : "to reach " + cluster.name(lookup.getMember());
         return (lookup.getName().isEmpty() ? "a lookup " : "the lookup of " + lookup.getName() + " ")

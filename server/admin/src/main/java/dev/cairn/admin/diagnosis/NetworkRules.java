@@ -1,6 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
-import static dev.cairn.admin.diagnosis.Examination.vitals;
+import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
 
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
@@ -40,7 +40,7 @@ final class NetworkRules {
 
     private NetworkRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster, boolean clientsSuffer) {
+    static List<Finding.Builder> findings(ClusterReports cluster, boolean clientsSuffer) {
         List<Finding.Builder> findings = new ArrayList<>();
         List<MemberOverview> members = cluster.members();
         for (int i = 0; i < members.size(); i++) {
@@ -55,7 +55,7 @@ final class NetworkRules {
                             .finding(Severity.WARNING, "The network between " + pair + " is cut")
                             .addAllEvidence(facts(
                                     both,
-                                    Examination::isBroken,
+                                    ClusterReports::isBroken,
                                     link -> (link.getActive() ? " cannot open new connections to " : " cannot reach ")
                                             + cluster.name(link.getMember()) + ", which runs"
                                             + (link.getError().isEmpty() ? "" : ": " + link.getError()))));
@@ -156,7 +156,7 @@ final class NetworkRules {
                 .toList();
     }
 
-    private static List<Finding.Builder> clocks(Examination cluster) {
+    private static List<Finding.Builder> clocks(ClusterReports cluster) {
         List<MemberOverview> byTime = cluster.members().stream()
                 .filter(member -> member.getReport().hasVitals())
                 .sorted(Comparator.comparingLong(member -> vitals(member).getTimeMillis()))

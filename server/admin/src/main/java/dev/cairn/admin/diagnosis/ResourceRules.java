@@ -1,6 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
-import static dev.cairn.admin.diagnosis.Examination.vitals;
+import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
 
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
@@ -23,7 +23,7 @@ final class ResourceRules {
 
     private ResourceRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster, boolean clientsSuffer) {
+    static List<Finding.Builder> findings(ClusterReports cluster, boolean clientsSuffer) {
         List<Finding.Builder> findings = new ArrayList<>();
         for (MemberOverview member : cluster.members()) {
             of(member, clientsSuffer).forEach(finding -> findings.add(finding.addMembers(member.getId())));
@@ -37,7 +37,7 @@ final class ResourceRules {
      */
     static boolean isStarved(MemberOverview member) {
         return waitsForProcessor(member)
-                || Examination.window(member, Windows.MINUTE_SECONDS).getPausedMillis() > 0;
+                || ClusterReports.window(member, Windows.MINUTE_SECONDS).getPausedMillis() > 0;
     }
 
     private static boolean waitsForProcessor(MemberOverview member) {
@@ -81,7 +81,7 @@ final class ResourceRules {
                     .finding(Severity.WARNING, "Member " + name + " is overloaded")
                     .addEvidence("nearly full for five seconds: " + String.join(", ", vitals.getFullQueuesList())));
         }
-        long paused = Examination.window(member, Windows.MINUTE_SECONDS).getPausedMillis();
+        long paused = ClusterReports.window(member, Windows.MINUTE_SECONDS).getPausedMillis();
         Finding.Builder starved = FindingKind.MEMBER_STARVED.finding(
                 Severity.WARNING, "Member " + name + " pauses or lacks processor time");
         if (paused >= (clientsSuffer ? PAUSED_MILLIS_MIN / 3 : PAUSED_MILLIS_MIN)) {

@@ -71,7 +71,7 @@ public final class SelfObserver {
     private final Supplier<Watchdog.@Nullable Stall> stall;
     private final long startNanos = System.nanoTime();
     private final ClientTable clients = new ClientTable(startNanos);
-    private final Timeline timeline;
+    private final MetricsHistory timeline;
     private final EventLog events;
     private final Lookback<Long> committed = new Lookback<>(COMMITTED_SECONDS, 0L);
     private final Lookback<Distribution> syncs;
@@ -122,7 +122,7 @@ public final class SelfObserver {
             case PERIODIC -> config.autoCompactionPeriod().compareTo(Duration.ZERO) > 0;
             case REVISION -> config.autoCompactionRevisions() > 0;
         };
-        timeline = new Timeline(metrics, clients, System.currentTimeMillis(), startNanos);
+        timeline = new MetricsHistory(metrics, clients, System.currentTimeMillis(), startNanos);
         events = new EventLog(config.name());
         syncs = new Lookback<>(SYNC_SECONDS, metrics.disk.walFsyncDurationSeconds.distribution());
     }
@@ -135,7 +135,7 @@ public final class SelfObserver {
         return trends;
     }
 
-    public Timeline timeline() {
+    public MetricsHistory timeline() {
         return timeline;
     }
 
@@ -259,7 +259,7 @@ public final class SelfObserver {
             report.getVitalsBuilder().addAllResources(trends.report(bound -> holders(bound, ofHost.getBusiestHost())));
         }
         if (request.hasTimeline()) {
-            report.addAllSamples(Timeline.select(timeline.samples(), request.getTimeline()));
+            report.addAllSamples(MetricsHistory.select(timeline.samples(), request.getTimeline()));
         }
         if (request.getEvents()) {
             report.addAllEvents(events.events());
@@ -350,7 +350,7 @@ public final class SelfObserver {
                 .setStall(stalled == null ? "" : stalled.text())
                 .setHeapBytes(runtime.totalMemory() - runtime.freeMemory())
                 .setHeapMaxBytes(runtime.maxMemory())
-                .setSyncs(Timeline.latency(
+                .setSyncs(MetricsHistory.latency(
                         metrics.disk.walFsyncDurationSeconds.distribution().since(earlierSyncs)))
                 .setAuditFailing(metrics.cairn.auditFailing.value() > 0)
                 .setAuditDropped(metrics.cairn.auditDropped.value() - auditDropped.oldest());

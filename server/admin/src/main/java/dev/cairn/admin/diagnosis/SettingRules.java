@@ -28,11 +28,11 @@ final class SettingRules {
     private SettingRules() {}
 
     /** A caller without a login learns only that settings differ. Nobody learns the fingerprint of a key. */
-    static List<Finding.Builder> findings(Examination cluster, Detail detail) {
+    static List<Finding.Builder> findings(ClusterReports cluster, Detail detail) {
         List<Finding.Builder> findings = new ArrayList<>();
         for (SharedSetting setting : SharedSetting.values()) {
             Map<String, List<MemberOverview>> groups =
-                    groups(cluster, member -> valueOf(setting, Examination.vitals(member)));
+                    groups(cluster, member -> valueOf(setting, ClusterReports.vitals(member)));
             if (groups.size() > 1) {
                 findings.add(difference(setting, groups, detail));
             }
@@ -44,7 +44,7 @@ final class SettingRules {
                     .addAllEvidence(facts(versions, UnaryOperator.identity())));
         }
         for (MemberOverview member : cluster.members()) {
-            Examination.vitals(member).getWrongAddressesList().stream()
+            ClusterReports.vitals(member).getWrongAddressesList().stream()
                     .filter(address -> !address.getOfPeers() || isUnreached(cluster, member))
                     .forEach(address -> findings.add(wrongAddress(member, address, detail)));
         }
@@ -53,9 +53,9 @@ final class SettingRules {
         return findings;
     }
 
-    private static Optional<Finding.Builder> earlyCompaction(Examination cluster, Detail detail) {
+    private static Optional<Finding.Builder> earlyCompaction(ClusterReports cluster, Detail detail) {
         List<Window> minutes = cluster.members().stream()
-                .map(member -> Examination.window(member, Windows.MINUTE_SECONDS))
+                .map(member -> ClusterReports.window(member, Windows.MINUTE_SECONDS))
                 .toList();
         long refused = minutes.stream()
                 .flatMap(minute -> minute.getRejectionsList().stream())
@@ -73,7 +73,7 @@ final class SettingRules {
                 .finding(Severity.WARNING, "History is compacted while clients still need it")
                 .addEvidence(refused + " of " + reads + " reads in the last minute asked for a compacted revision");
         cluster.member(cluster.leader())
-                .map(leader -> valueOf(SharedSetting.AUTO_COMPACTION_RETENTION, Examination.vitals(leader)))
+                .map(leader -> valueOf(SharedSetting.AUTO_COMPACTION_RETENTION, ClusterReports.vitals(leader)))
                 .filter(retention -> !retention.isEmpty() && detail != Detail.PUBLIC)
                 .ifPresent(retention -> finding.addEvidence(
                         retention.equals("0")
@@ -83,7 +83,7 @@ final class SettingRules {
     }
 
     private static String version(MemberOverview member) {
-        if (!Examination.responds(member)) {
+        if (!ClusterReports.responds(member)) {
             return "";
         }
         return member.hasReport() ? member.getReport().getRelease() : "etcd " + member.getVersion();
@@ -91,7 +91,7 @@ final class SettingRules {
 
     /** Groups the members by a value. Members whose value is empty are left out. */
     private static Map<String, List<MemberOverview>> groups(
-            Examination cluster, Function<MemberOverview, String> value) {
+            ClusterReports cluster, Function<MemberOverview, String> value) {
         return cluster.members().stream()
                 .filter(member -> !value.apply(member).isEmpty())
                 .collect(Collectors.groupingBy(value, LinkedHashMap::new, Collectors.toList()));
@@ -129,10 +129,10 @@ final class SettingRules {
      * Whether another member cannot reach this one. A mismatch of peer URLs is reported only then, because working
      * links prove that the URLs are usable.
      */
-    private static boolean isUnreached(Examination cluster, MemberOverview member) {
+    private static boolean isUnreached(ClusterReports cluster, MemberOverview member) {
         return cluster.members().stream()
-                .flatMap(other -> Examination.vitals(other).getLinksList().stream())
-                .anyMatch(link -> link.getMember() == member.getId() && Examination.isBroken(link));
+                .flatMap(other -> ClusterReports.vitals(other).getLinksList().stream())
+                .anyMatch(link -> link.getMember() == member.getId() && ClusterReports.isBroken(link));
     }
 
     private static Finding.Builder wrongAddress(MemberOverview member, WrongAddress address, Detail detail) {
@@ -149,7 +149,7 @@ final class SettingRules {
      * Reports members that advertise the same client URL. That is only a notice if the URL may be a load balancer's. A
      * loopback address cannot be one, and is most likely a default that nobody changed.
      */
-    private static List<Finding.Builder> sharedClientUrls(Examination cluster) {
+    private static List<Finding.Builder> sharedClientUrls(ClusterReports cluster) {
         return groups(cluster, member -> String.join(",", member.getClientUrlsList())).entrySet().stream()
                 .filter(group -> group.getValue().size() > 1)
                 .map(group -> FindingKind.WRONG_ADDRESS

@@ -1,6 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
-import static dev.cairn.admin.diagnosis.Examination.vitals;
+import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
 
 import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.cairnpb.ActiveAlarm;
@@ -48,7 +48,7 @@ final class SpaceRules {
                 || !alarms(member, AlarmType.NOSPACE).isEmpty();
     }
 
-    static List<Finding.Builder> findings(Examination cluster, UsageResponse usage) {
+    static List<Finding.Builder> findings(ClusterReports cluster, UsageResponse usage) {
         List<Finding.Builder> findings = new ArrayList<>();
         List<Long> corrupt = alarms(cluster.newest(), AlarmType.CORRUPT);
         if (!corrupt.isEmpty()) {
@@ -98,8 +98,8 @@ final class SpaceRules {
      */
     private static Optional<String> growth(MemberOverview member) {
         boolean uncompacted = vitals(member).getUncompactedMillis() >= 1000L * Windows.LONG_SECONDS;
-        boolean lasting = uncompacted && Examination.hasWarmedUp(member);
-        Window window = Examination.window(member, lasting ? Windows.LONG_SECONDS : Windows.MINUTE_SECONDS);
+        boolean lasting = uncompacted && ClusterReports.hasWarmedUp(member);
+        Window window = ClusterReports.window(member, lasting ? Windows.LONG_SECONDS : Windows.MINUTE_SECONDS);
         MemberReport report = member.getReport();
         if (window.getGrowthBytes() <= 0 || usedShare(member) == 0 || (!lasting && usedShare(member) < 0.5)) {
             return Optional.empty();
@@ -124,7 +124,7 @@ final class SpaceRules {
                 .toList();
     }
 
-    private static Finding.Builder alarm(Examination cluster, FindingKind kind, String summary, List<Long> members) {
+    private static Finding.Builder alarm(ClusterReports cluster, FindingKind kind, String summary, List<Long> members) {
         Finding.Builder finding = kind.finding(Severity.CRITICAL, summary).addAllMembers(members);
         for (long id : members) {
             finding.addEvidence(
@@ -149,7 +149,7 @@ final class SpaceRules {
                 : Texts.name(member) + " uses " + Texts.share(report.getDbBytesInUse(), report.getDbQuotaBytes());
     }
 
-    private static List<String> fillers(Examination cluster, UsageResponse usage) {
+    private static List<String> fillers(ClusterReports cluster, UsageResponse usage) {
         List<String> facts = new ArrayList<>();
         long surplus = 0;
         for (var group : usage.getGroupsList()) {
@@ -169,7 +169,7 @@ final class SpaceRules {
     }
 
     /** The vitals of the leader if it has reported any, because only the leader's compaction setting has an effect. */
-    private static Vitals compactor(Examination cluster) {
+    private static Vitals compactor(ClusterReports cluster) {
         return vitals(cluster.member(cluster.leader())
                 .filter(leader -> leader.getReport().hasVitals())
                 .orElse(cluster.newest()));
@@ -197,7 +197,7 @@ final class SpaceRules {
                                         + HumanBytes.text(member.getReport().getDbBytes()));
     }
 
-    private static Optional<Finding.Builder> noCompaction(Examination cluster, MemberOverview fullest) {
+    private static Optional<Finding.Builder> noCompaction(ClusterReports cluster, MemberOverview fullest) {
         Vitals vitals = compactor(cluster);
         long revisions = vitals.getRevision() - vitals.getCompactRevision();
         Duration time = Duration.ofMillis(cluster.highest(Vitals::getUncompactedMillis));

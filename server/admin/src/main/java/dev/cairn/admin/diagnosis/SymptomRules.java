@@ -1,7 +1,7 @@
 package dev.cairn.admin.diagnosis;
 
-import static dev.cairn.admin.diagnosis.Examination.vitals;
-import static dev.cairn.admin.diagnosis.Examination.window;
+import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
+import static dev.cairn.admin.diagnosis.ClusterReports.window;
 
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.Finding;
@@ -54,12 +54,12 @@ final class SymptomRules {
     private SymptomRules() {}
 
     /** Whether calls fail or are slow on any member. */
-    static boolean clientsSuffer(Examination cluster) {
+    static boolean clientsSuffer(ClusterReports cluster) {
         return cluster.members().stream()
                 .anyMatch(member -> failing(member).isPresent() || slow(member).isPresent());
     }
 
-    static List<Finding.Builder> findings(Examination cluster) {
+    static List<Finding.Builder> findings(ClusterReports cluster) {
         List<Finding.Builder> findings = new ArrayList<>();
         for (MemberOverview member : cluster.members()) {
             Stream.of(
@@ -125,7 +125,7 @@ final class SymptomRules {
         for (Window window : vitals(member).getWindowsList()) {
             Latency calls = part.apply(window);
             boolean slow = window.getSeconds() == Windows.LONG_SECONDS
-                    ? Examination.hasWarmedUp(member)
+                    ? ClusterReports.hasWarmedUp(member)
                             && calls.getCount() >= Windows.LONG_SECONDS
                             && calls.getP99Micros() > factor * LASTING_P99_MICROS
                     : calls.getCount() >= MEDIAN_CALLS_MIN
@@ -202,7 +202,7 @@ final class SymptomRules {
      * Reports watchers that wait for a future revision. That requires a healthy member that is up to date, because
      * without a leader all members that respond may be behind.
      */
-    private static Optional<Finding.Builder> futureWatches(Examination cluster, MemberOverview member) {
+    private static Optional<Finding.Builder> futureWatches(ClusterReports cluster, MemberOverview member) {
         Vitals vitals = vitals(member);
         long revision = cluster.highest(Vitals::getRevision);
         boolean current = cluster.members().stream()

@@ -1,6 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
-import static dev.cairn.admin.diagnosis.Examination.vitals;
+import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
 
 import dev.cairn.proto.cairnpb.CertificateExpiry;
 import dev.cairn.proto.cairnpb.Finding;
@@ -25,7 +25,7 @@ final class UpkeepRules {
 
     private UpkeepRules() {}
 
-    static List<Finding.Builder> findings(Examination cluster) {
+    static List<Finding.Builder> findings(ClusterReports cluster) {
         List<Finding.Builder> findings = new ArrayList<>(BackupRules.findings(cluster));
         for (MemberOverview member : cluster.members()) {
             Stream.of(certificates(member), audit(member))

@@ -34,7 +34,7 @@ public final class Views {
         return views.entrySet().stream()
                 .max(Map.Entry.comparingByValue(Comparator.comparing((Diagnosis view) -> view.getLeader() != 0)
                         .thenComparingLong(view -> view.getMembersList().stream()
-                                .filter(Examination::responds)
+                                .filter(ClusterReports::responds)
                                 .count())
                         .thenComparing(Diagnosis::getDetail)))
                 .orElseThrow()
@@ -79,7 +79,7 @@ public final class Views {
                 wrongAdvertisement(best, endpoint, view.getMember()).ifPresent(findings::add));
         for (Diagnosis view : same) {
             MemberOverview unseen = members.get(view.getMember());
-            if (unseen != null && !Examination.responds(unseen)) {
+            if (unseen != null && !ClusterReports.responds(unseen)) {
                 addUnseen(best, view, unseen, findings);
                 view.getMembersList().stream()
                         .filter(member -> member.getId() == view.getMember())

@@ -1,7 +1,7 @@
 package dev.cairn.backup.archive;
 
 import dev.cairn.files.Directories;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *   archive/timeline-..., archive/conflict-..., archive/abandoned-...
  *                            {@link Marker}s
  *   archive/continues-..., archive/restored-..., archive/forced-...
- *                            {@link Link}s to other directories
+ *                            {@link BackupLink}s to other directories
  *   archive/key              the ID of the key with which the last full backup was uploaded
  * </pre>
  *
@@ -198,7 +198,7 @@ public final class BackupDirectory {
 
     /** The directory of a founding within a backup directory. */
     public static BackupDirectory of(Path top, long cluster, long founding) {
-        return named(top, Link.directoryOf(cluster, founding));
+        return named(top, BackupLink.directoryOf(cluster, founding));
     }
 
     /** The directory of this name within a backup directory. */
@@ -264,7 +264,7 @@ public final class BackupDirectory {
     }
 
     private static boolean isMarkerOrLink(String name) {
-        return name.compareTo(AFTER_SEGMENTS) > 0 && (Marker.parse(name) != null || Link.parse(name) != null);
+        return name.compareTo(AFTER_SEGMENTS) > 0 && (Marker.parse(name) != null || BackupLink.parse(name) != null);
     }
 
     /** The directory of the full backups. */
@@ -322,7 +322,7 @@ public final class BackupDirectory {
     }
 
     /** The file of a link. */
-    public Path file(Link link) {
+    public Path file(BackupLink link) {
         return archive().resolve(link.name());
     }
 
@@ -338,7 +338,7 @@ public final class BackupDirectory {
         List<Full> fulls = new ArrayList<>();
         List<Segment> segments = new ArrayList<>();
         Set<Marker> markers = new HashSet<>();
-        Set<Link> links = new HashSet<>();
+        Set<BackupLink> links = new HashSet<>();
         for (Path file : files) {
             if (!archive().equals(file.getParent())) {
                 Optional.ofNullable(fullNamed(nameOf(file))).ifPresent(fulls::add);
@@ -346,7 +346,7 @@ public final class BackupDirectory {
                 Optional.ofNullable(segmentNamed(nameOf(file))).ifPresent(segments::add);
             } else {
                 Optional.ofNullable(Marker.parse(nameOf(file))).ifPresent(markers::add);
-                Optional.ofNullable(Link.parse(nameOf(file))).ifPresent(links::add);
+                Optional.ofNullable(BackupLink.parse(nameOf(file))).ifPresent(links::add);
             }
         }
         return new Inventory(this, new Catalog(fulls, segments), markers, links, Omissions.NONE);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> full backups or segments
  */
 final class Extremes<T> {
-    /** A file in one form. See {@link Listing#bytes}. */
+    /** A file in one form. See {@link BucketListing#bytes}. */
     record Item<T>(T file, boolean usable, long bytes) {}
 
     private final Comparator<Item<T>> order;

@@ -1,6 +1,6 @@
 package dev.cairn.backup.archive;
 
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
@@ -11,7 +11,7 @@ import java.util.Set;
  * @param omitted what {@code files} leaves out, because the directory has too many to keep in memory
  */
 public record Inventory(
-        BackupDirectory directory, Catalog files, Set<Marker> markers, Set<Link> links, Omissions omitted) {
+        BackupDirectory directory, Catalog files, Set<Marker> markers, Set<BackupLink> links, Omissions omitted) {
     public Inventory {
         markers = Set.copyOf(markers);
         links = Set.copyOf(links);

@@ -2,7 +2,7 @@ package dev.cairn.backup.archive;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
  * Gives the files of the {@link LegacyLayout} their place in a {@link History}. Confined to one thread.
  *
  * <p>They name no timeline, so all such files in one directory are treated as one unit. The unit is an ancestor of a
- * cluster that later wrote to the same directory, or to a directory with a {@link Link} to it, provided that none of
- * its files is newer than the first full backup of that cluster. Otherwise the unit is a branch of its own.
+ * cluster that later wrote to the same directory, or to a directory with a {@link BackupLink} to it, provided that none
+ * of its files is newer than the first full backup of that cluster. Otherwise the unit is a branch of its own.
  */
 final class LegacyBranches {
     /** By how much the clocks of two members may differ during an upgrade. */
@@ -86,7 +86,10 @@ final class LegacyBranches {
                 ends.putIfAbsent(LegacyLayout.timelineOf(inventory.directory()), Position.ZERO);
             }
             for (Inventory other : directories) {
-                if (inventory.links().contains(Link.continues(other.directory().name())) && seen.add(other)) {
+                if (inventory
+                                .links()
+                                .contains(BackupLink.continues(other.directory().name()))
+                        && seen.add(other)) {
                     left.add(other);
                 }
             }

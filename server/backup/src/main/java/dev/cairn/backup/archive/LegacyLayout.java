@@ -2,7 +2,7 @@ package dev.cairn.backup.archive;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
@@ -92,7 +92,7 @@ public final class LegacyLayout {
 
     /** The name of the directory that a cluster has used before it had a founding ID. */
     public static String directoryOf(long cluster) {
-        return Link.directoryOf(cluster);
+        return BackupLink.directoryOf(cluster);
     }
 
     /** The name with which an operator selects only this directory. */

@@ -26,7 +26,7 @@ public record Omissions(
      * that covers those in between.
      *
      * @param reach the last revision that the names show
-     * @param usable see {@link Listing#bytes}
+     * @param usable see {@link BucketListing#bytes}
      */
     public record SegmentRun(Segment first, Segment last, long reach, boolean usable) {
         /** The two segments that stand for the run, or its only one. */
@@ -54,7 +54,7 @@ public record Omissions(
     /**
      * Full backups of one timeline. A catalog has only the first and the last of them.
      *
-     * @param usable see {@link Listing#bytes}
+     * @param usable see {@link BucketListing#bytes}
      */
     public record FullRun(Full first, Full last, long count, boolean usable) {}
 

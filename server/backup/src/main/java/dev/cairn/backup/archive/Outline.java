@@ -6,7 +6,7 @@ import dev.cairn.backup.archive.BackupDirectory.Writer;
 import dev.cairn.backup.archive.Extremes.Item;
 import dev.cairn.backup.archive.Omissions.FullRun;
 import dev.cairn.backup.archive.Omissions.SegmentRun;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -59,7 +59,7 @@ public final class Outline {
     private final Map<Series, NavigableMap<Long, SegmentRun>> segmentRuns = new HashMap<>();
 
     private final Set<Marker> markers = new HashSet<>();
-    private final Set<Link> links = new HashSet<>();
+    private final Set<BackupLink> links = new HashSet<>();
     private @Nullable Full unread;
 
     /** While the newest files are listed again: the outline that knows the older ones. */
@@ -113,7 +113,7 @@ public final class Outline {
         Segment segment = directory.segmentNamed(name);
         if (segment == null) {
             Optional.ofNullable(Marker.parse(name)).ifPresent(markers::add);
-            Optional.ofNullable(Link.parse(name)).ifPresent(links::add);
+            Optional.ofNullable(BackupLink.parse(name)).ifPresent(links::add);
         } else if (unread == null || !segment.precedes(unread)) {
             add(new Item<>(segment, usable, bytes), segments, previous == null ? null : previous.segments);
         }
@@ -245,7 +245,7 @@ public final class Outline {
         return one.compareTo(other) > 0 ? one : other;
     }
 
-    public Listing listing() {
+    public BucketListing listing() {
         List<SegmentRun> runs = segmentRuns.values().stream()
                 .flatMap(each -> each.values().stream())
                 .toList();
@@ -276,6 +276,6 @@ public final class Outline {
                 listedFulls.stream().map(Item::file).toList(),
                 listedSegments.stream().map(Item::file).toList());
         Omissions omitted = new Omissions(runs, List.copyOf(fullRuns.values()), unread);
-        return new Listing(new Inventory(directory, files, markers, links, omitted), bytes, other);
+        return new BucketListing(new Inventory(directory, files, markers, links, omitted), bytes, other);
     }
 }

@@ -3,8 +3,8 @@ package dev.cairn.backup.remote;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Branch;
+import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.archive.Inventory;
-import dev.cairn.backup.archive.Listing;
 import dev.cairn.backup.archive.Outline;
 import dev.cairn.config.BucketUrl;
 import java.io.EOFException;
@@ -44,7 +44,7 @@ public final class BackupBucket {
     interface Visitor {
         /**
          * @param name without the suffix for encryption
-         * @param usable see {@link Listing#bytes}
+         * @param usable see {@link BucketListing#bytes}
          */
         void visit(String name, boolean usable, long bytes) throws IOException;
     }
@@ -149,7 +149,7 @@ public final class BackupBucket {
     }
 
     /** Reads all names in the directory of a founding. The result has every full backup, but may omit segments. */
-    Listing list(BackupDirectory directory) throws IOException {
+    BucketListing list(BackupDirectory directory) throws IOException {
         Outline outline = new Outline(directory, new Outline.Limits(Integer.MAX_VALUE, limits.segments()), true, null);
         readLevel(outline, directory.path(), "");
         readLevel(outline, directory.archive(), "");
@@ -264,7 +264,7 @@ public final class BackupBucket {
     /**
      * Removes the object of a file.
      *
-     * @param usable true for an object in {@link Listing#bytes}, false for one in {@link Listing#other}
+     * @param usable true for an object in {@link BucketListing#bytes}, false for one in {@link BucketListing#other}
      */
     void delete(BackupDirectory directory, Path file, boolean usable) throws IOException {
         bucket.delete(key(directory.relative(file), usable == encrypts()));

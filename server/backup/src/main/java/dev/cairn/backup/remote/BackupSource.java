@@ -3,14 +3,14 @@ package dev.cairn.backup.remote;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Branch;
+import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Inventory;
 import dev.cairn.backup.archive.LegacyLayout;
-import dev.cairn.backup.archive.Listing;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,12 +60,14 @@ public final class BackupSource {
         /** Links count too. A restored cluster writes its link at once, but its first backup may take long or fail. */
         static Reach of(List<Inventory> foundings) {
             Catalog files = foundings.stream().map(Inventory::files).reduce(Catalog.EMPTY, Catalog::and);
-            List<Link> links = foundings.stream()
+            List<BackupLink> links = foundings.stream()
                     .flatMap(founding -> founding.links().stream())
                     .toList();
             return new Reach(
-                    links.stream().mapToLong(Link::revision).reduce(files.highestRevision(), Math::max),
-                    links.stream().map(Link::time).reduce(files.newest(), BinaryOperator.maxBy(Instant::compareTo)));
+                    links.stream().mapToLong(BackupLink::revision).reduce(files.highestRevision(), Math::max),
+                    links.stream()
+                            .map(BackupLink::time)
+                            .reduce(files.newest(), BinaryOperator.maxBy(Instant::compareTo)));
         }
     }
 
@@ -119,15 +121,15 @@ public final class BackupSource {
      * @param scratch where files are downloaded to, once they are needed
      * @throws ArchiveException when the place has no full backup
      */
-    public Selection open(Path scratch, WorkProgress progress) throws IOException {
+    public BranchChoice open(Path scratch, WorkProgress progress) throws IOException {
         Path root = local == null ? scratch : local;
-        List<Listing> found = new ArrayList<>();
+        List<BucketListing> found = new ArrayList<>();
         if (named != null && !BackupDirectory.isClusterId(named)) {
             found.add(list(root, LegacyLayout.selectedBy(named)));
         } else {
             String cluster = named == null ? "" : named;
             for (String name : top.foundings()) {
-                Listing listing = list(root, name);
+                BucketListing listing = list(root, name);
                 if (name.startsWith(cluster)
                         || listing.all().links().stream()
                                 .anyMatch(link -> link.directory().startsWith(cluster))) {
@@ -138,11 +140,11 @@ public final class BackupSource {
         if (found.stream().allMatch(listing -> listing.all().files().fulls().isEmpty())) {
             throw new ArchiveException(place + " has no full backup");
         }
-        return new Selection(this, new Downloads(top, found, local == null, progress), root, progress);
+        return new BranchChoice(this, new Downloads(top, found, local == null, progress), root, progress);
     }
 
-    private Listing list(Path root, String name) throws IOException {
-        Listing listing = top.list(BackupDirectory.named(root, name));
+    private BucketListing list(Path root, String name) throws IOException {
+        BucketListing listing = top.list(BackupDirectory.named(root, name));
         listed.put(name, listing.all());
         return listing;
     }

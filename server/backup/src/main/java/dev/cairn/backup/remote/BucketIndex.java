@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Branch;
-import dev.cairn.backup.archive.Listing;
+import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.archive.Outline;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ public final class BucketIndex {
      *
      * @param revision that of the member's store. A full backup beyond it may be another cluster's.
      */
-    public Listing list(long revision) throws IOException {
+    public BucketListing list(long revision) throws IOException {
         lock.lock();
         try {
             Outline next = outline == null ? null : refresh(outline);
@@ -145,7 +145,7 @@ public final class BucketIndex {
     /**
      * Removes the object of a file.
      *
-     * @param usable true for an object in {@link Listing#bytes}, false for one in {@link Listing#other}
+     * @param usable true for an object in {@link BucketListing#bytes}, false for one in {@link BucketListing#other}
      */
     public void delete(Path file, boolean usable) throws IOException {
         lock.lock();

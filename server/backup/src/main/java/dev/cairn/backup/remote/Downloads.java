@@ -4,9 +4,9 @@ import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.BackupDirectory.Writer;
+import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Inventory;
-import dev.cairn.backup.archive.Listing;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Position;
 import dev.cairn.storage.snapshot.WorkProgress;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Makes the files of some foundings readable, by downloading and decrypting them on demand. Confined to one thread. */
 final class Downloads implements PointInTime.Fetcher {
     private final BackupBucket bucket;
-    private final List<Listing> listings;
+    private final List<BucketListing> listings;
     private final boolean remote;
     private final WorkProgress progress;
     private final Map<Path, String> damaged = new HashMap<>();
@@ -31,7 +31,7 @@ final class Downloads implements PointInTime.Fetcher {
     private long done;
 
     /** @param remote false if the files can be read where they are */
-    Downloads(BackupBucket bucket, List<Listing> listings, boolean remote, WorkProgress progress) {
+    Downloads(BackupBucket bucket, List<BucketListing> listings, boolean remote, WorkProgress progress) {
         this.bucket = bucket;
         this.listings = List.copyOf(listings);
         this.remote = remote;
@@ -43,7 +43,7 @@ final class Downloads implements PointInTime.Fetcher {
     }
 
     List<Inventory> directories() {
-        return listings.stream().map(Listing::all).toList();
+        return listings.stream().map(BucketListing::all).toList();
     }
 
     /**
@@ -65,7 +65,7 @@ final class Downloads implements PointInTime.Fetcher {
         return usable;
     }
 
-    private @Nullable Listing listingOf(Path file) {
+    private @Nullable BucketListing listingOf(Path file) {
         return listings.stream()
                 .filter(listing -> listing.bytes().containsKey(file))
                 .findAny()
@@ -114,7 +114,7 @@ final class Downloads implements PointInTime.Fetcher {
         if (!remote || present.contains(file)) {
             return;
         }
-        Listing listing = listings.stream()
+        BucketListing listing = listings.stream()
                 .filter(each -> file.startsWith(each.all().directory().path()))
                 .findAny()
                 .orElseThrow();

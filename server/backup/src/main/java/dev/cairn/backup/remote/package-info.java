@@ -2,7 +2,7 @@
  * Backups in a bucket: the names of the objects, their encryption, and the downloads of a restore.
  *
  * <p>Read {@link dev.cairn.backup.remote.BackupBucket} first, then {@link dev.cairn.backup.remote.BackupSource} and
- * {@link dev.cairn.backup.remote.Selection}, which a restore uses for directories too.
+ * {@link dev.cairn.backup.remote.BranchChoice}, which a restore uses for directories too.
  * {@code dev.cairn.backup.schedule} decides what is uploaded and removed.
  *
  * <p>{@link dev.cairn.backup.remote.Bucket} and {@link dev.cairn.backup.remote.Encryption} are ports. Their libraries

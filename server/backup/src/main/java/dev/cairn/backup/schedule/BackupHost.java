@@ -7,7 +7,7 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.SharedStore;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.time.Clock;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
@@ -31,7 +31,7 @@ public record BackupHost(
         Timelines timelines,
         LongSupplier founding,
         long directoryId,
-        @Nullable Link link,
+        @Nullable BackupLink link,
         BackupRoom room,
         Outline.Limits limits,
         Function<String, ExecutorService> newThread,

@@ -1,7 +1,7 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
     /**
      * The links to write into the directory. The set stays small, because a founding ID changes only to a lower one.
      */
-    private final Set<Link> links = ConcurrentHashMap.newKeySet();
+    private final Set<BackupLink> links = ConcurrentHashMap.newKeySet();
 
     private long followedNanos;
     private volatile long id;
@@ -39,7 +39,8 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
      * @param standIn the ID that names the directory if there is no founding ID
      * @param link the link that is stored in the member's data directory; null if there is none
      */
-    DirectoryChoice(Path top, long cluster, LongSupplier founding, long standIn, @Nullable Link link, long nowNanos) {
+    DirectoryChoice(
+            Path top, long cluster, LongSupplier founding, long standIn, @Nullable BackupLink link, long nowNanos) {
         if (link != null) {
             links.add(link);
         }
@@ -70,8 +71,8 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
         return isChosen();
     }
 
-    private Link linkTo(long other) {
-        return Link.continues(Link.directoryOf(cluster, other));
+    private BackupLink linkTo(long other) {
+        return BackupLink.continues(BackupLink.directoryOf(cluster, other));
     }
 
     /**
@@ -86,7 +87,7 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
                 && Files.isDirectory(BackupDirectory.of(top, cluster, standIn).path())) {
             links.add(linkTo(standIn));
         }
-        for (Link link : links) {
+        for (BackupLink link : links) {
             if (!Files.exists(directory.file(link))) {
                 directory.mark(link.name());
             }

@@ -33,7 +33,11 @@ final class ForkNotice {
     }
 
     /** @param removal removes a marker from the destination */
-    void update(Survey survey, Timeline timeline, Survey.Marking removal, Survey.Siblings siblings) {
+    void update(
+            BackupBranches survey,
+            Timeline timeline,
+            BackupBranches.Marking removal,
+            BackupBranches.Siblings siblings) {
         long now = host.nanos().nanos();
         try {
             if (survey.revive(host, timeline, removal)) {

@@ -140,7 +140,7 @@ final class FullBackups {
         BackupDirectory directory = local.directory();
         try {
             // Nobody else makes room in a directory that only this member has.
-            Survey survey = local.survey(directory, host.timelines().last());
+            BackupBranches survey = local.survey(directory, host.timelines().last());
             if (missingBytes(directory) > 0) {
                 deleteExpired(directory, survey);
             }
@@ -186,13 +186,13 @@ final class FullBackups {
     private boolean tidy(BackupDirectory directory, Timeline timeline) throws IOException {
         // Read this revision before the listing, so that the listing includes all segments up to it.
         long sealed = archive == null ? 0 : archive.sealedRevision();
-        Survey survey = local.survey(directory, timeline.id());
+        BackupBranches survey = local.survey(directory, timeline.id());
         if (!survey.recordConflicts(host, timeline, name -> local.mark(directory, name))) {
             return false;
         }
         // With a bucket, restores read that, and the operator chooses there. The directories of other foundings on this
         // volume do not hold up retention, so they need no second choice on each member.
-        Survey.Siblings siblings = uploads == null ? directory::siblings : names -> List.of();
+        BackupBranches.Siblings siblings = uploads == null ? directory::siblings : names -> List.of();
         fork.update(survey, timeline, name -> local.delete(directory.archive().resolve(name)), siblings);
         present = survey.own().files().fulls();
         Full newest = survey.current().newestFull().orElse(null);
@@ -212,7 +212,7 @@ final class FullBackups {
         return true;
     }
 
-    private Retention retention(Survey survey) {
+    private Retention retention(BackupBranches survey) {
         return new Retention(
                 settings.retention(),
                 settings.interval(),
@@ -220,11 +220,11 @@ final class FullBackups {
                 survey.found().omitted());
     }
 
-    private Catalog ancestors(Survey survey) throws IOException {
+    private Catalog ancestors(BackupBranches survey) throws IOException {
         return survey.ancestors(host.store().currentRevision(), local.ends());
     }
 
-    private void deleteExpired(BackupDirectory directory, Survey known) throws IOException {
+    private void deleteExpired(BackupDirectory directory, BackupBranches known) throws IOException {
         boolean failing = !failure.isEmpty() || metrics.archiveFailing.value() > 0;
         if (retention(known).unneeded(ancestors(known), false).isEmpty()
                 && known.spentEdges(host.timelines()).isEmpty()
@@ -233,7 +233,7 @@ final class FullBackups {
         }
         // The listing may be minutes old, and a clone may have begun to write since.
         local.forgetListing();
-        Survey survey = local.survey(directory, known.own().id());
+        BackupBranches survey = local.survey(directory, known.own().id());
         Retention retention = retention(survey);
         Catalog ancestors = ancestors(survey);
         delete(directory, retention.unneeded(ancestors, false));

@@ -86,7 +86,7 @@ final class GapFiller {
         if (gap.after() >= Math.min(gap.last(), host.timelines().end(timeline).revision())) {
             return null;
         }
-        Survey survey = local.enter(timeline);
+        BackupBranches survey = local.enter(timeline);
         RevisionTail tail = host.store().tail(gap.after());
         if (tail != null) {
             recorder = new Recorder(host, local, survey, timeline, tail, gap, metrics);

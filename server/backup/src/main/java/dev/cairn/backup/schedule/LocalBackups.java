@@ -59,10 +59,10 @@ final class LocalBackups {
     }
 
     /** Lists the directory. Changes nothing. */
-    Survey survey(BackupDirectory directory, long timeline) throws IOException {
+    BackupBranches survey(BackupDirectory directory, long timeline) throws IOException {
         Inventory found = list(directory);
         ends.retain(found.files().segments());
-        Survey survey = Survey.of(found, timeline, host.timelines(), ends);
+        BackupBranches survey = BackupBranches.of(found, timeline, host.timelines(), ends);
         own = survey.own();
         return survey;
     }
@@ -104,11 +104,11 @@ final class LocalBackups {
     }
 
     /** Lists the directory anew, and writes the markers that must be there before the first file of the timeline. */
-    Survey enter(Timeline timeline) throws IOException {
+    BackupBranches enter(Timeline timeline) throws IOException {
         BackupDirectory directory = directory();
         directory.prepare();
         forgetListing();
-        Survey survey = survey(directory, timeline.id());
+        BackupBranches survey = survey(directory, timeline.id());
         survey.addMissing(host.timelines().edgesTo(timeline.id()), name -> mark(directory, name));
         return survey;
     }

@@ -108,7 +108,7 @@ final class Recorder {
     Recorder(
             BackupHost host,
             LocalBackups local,
-            Survey survey,
+            BackupBranches survey,
             Timeline timeline,
             RevisionTail tail,
             @Nullable Gap gap,

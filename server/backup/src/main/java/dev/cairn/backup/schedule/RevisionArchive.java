@@ -241,7 +241,7 @@ final class RevisionArchive {
         if (state.recorder() != null) {
             return;
         }
-        Survey survey = local.enter(wanted);
+        BackupBranches survey = local.enter(wanted);
         long end = endOf(survey.current());
         // The directory can be ahead of the store, if this member is a follower that lags behind the previous writer.
         RevisionTail found = end < 0 ? null : store.tail(Math.min(end, store.currentRevision()));

@@ -12,7 +12,7 @@ import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.StoreFailedException;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.ReportRequest;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import dev.cairn.telemetry.metrics.UploadMetrics;
 import java.io.IOException;
@@ -140,10 +140,10 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
      * @param upgraded whether the member has stored data without a founding ID, as under an earlier release. Its
      *     backups are then in the directory that is named by the cluster ID alone.
      */
-    public static @Nullable Link openLink(Path log, long cluster, boolean upgraded) {
-        Link link = upgraded ? Link.continues(LegacyLayout.directoryOf(cluster)) : null;
+    public static @Nullable BackupLink openLink(Path log, long cluster, boolean upgraded) {
+        BackupLink link = upgraded ? BackupLink.continues(LegacyLayout.directoryOf(cluster)) : null;
         try {
-            Link stored = Link.load(log);
+            BackupLink stored = BackupLink.load(log);
             if (stored != null) {
                 return stored;
             }

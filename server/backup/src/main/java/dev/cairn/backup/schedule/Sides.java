@@ -1,8 +1,8 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.archive.Catalog;
-import dev.cairn.backup.archive.Listing;
 import dev.cairn.backup.archive.Omissions;
 import dev.cairn.backup.remote.BucketIndex;
 
@@ -11,7 +11,7 @@ import dev.cairn.backup.remote.BucketIndex;
  *
  * @param index the source of the listing, which must learn of each change to the bucket
  */
-record Sides(Survey local, BucketIndex index, Listing listing, Survey stored) {
+record Sides(BackupBranches local, BucketIndex index, BucketListing listing, BackupBranches stored) {
     BackupDirectory directory() {
         return index.directory();
     }

@@ -1,7 +1,7 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Listing;
+import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.remote.BackupBucket;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +55,7 @@ final class UploadKey {
     }
 
     /** Looks for encrypted backups in the bucket, including those of other foundings. Call it before any upload. */
-    void inspect(Listing listing) throws IOException {
+    void inspect(BucketListing listing) throws IOException {
         if (bucket.encrypts()) {
             return;
         }

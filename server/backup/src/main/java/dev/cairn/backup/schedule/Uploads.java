@@ -5,9 +5,9 @@ import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.Branch;
+import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Gap;
-import dev.cairn.backup.archive.Listing;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.Omissions;
 import dev.cairn.backup.archive.Position;
@@ -15,7 +15,7 @@ import dev.cairn.backup.archive.SegmentEnds;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.remote.BucketIndex;
 import dev.cairn.config.BackupSettings;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.telemetry.metrics.UploadMetrics;
@@ -231,14 +231,14 @@ final class Uploads {
     private Sides compare(long timeline) throws IOException {
         BucketIndex index = index();
         BackupDirectory directory = index.directory();
-        Survey present = local.survey(directory, timeline);
-        Listing listing = index.list(host.store().currentRevision());
+        BackupBranches present = local.survey(directory, timeline);
+        BucketListing listing = index.list(host.store().currentRevision());
         key.inspect(listing);
-        Survey stored = Survey.of(listing.all(), timeline, host.timelines(), local.ends());
+        BackupBranches stored = BackupBranches.of(listing.all(), timeline, host.timelines(), local.ends());
         if (key.isMissing()) {
             return new Sides(present, index, listing, stored);
         }
-        for (Link link : present.found().links()) {
+        for (BackupLink link : present.found().links()) {
             if (!listing.all().links().contains(link)) {
                 bucket.mark(directory, link.name());
             }
@@ -250,7 +250,7 @@ final class Uploads {
                 : present.neededEdges(host.timelines());
         if (!listing.all().markers().containsAll(edges)) {
             stored.addMissing(edges, name -> bucket.mark(directory, name));
-            stored = Survey.of(listing.all().with(edges), timeline, host.timelines(), local.ends());
+            stored = BackupBranches.of(listing.all().with(edges), timeline, host.timelines(), local.ends());
         }
         return new Sides(present, index, listing, stored);
     }

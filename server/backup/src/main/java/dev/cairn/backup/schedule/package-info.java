@@ -3,10 +3,10 @@
  * revisions between them.
  *
  * <p>Read {@link dev.cairn.backup.schedule.ScheduledBackups} first, for the threads. {@code WriterRole} decides which
- * member writes, and {@link dev.cairn.backup.schedule.Timelines} records the history of its state. A {@code Survey}
- * compares that history with a destination. {@code FullBackups} takes full backups and applies the {@code Retention},
- * {@code RevisionArchive} archives the revisions between them, and {@code Uploads} copies both to a bucket. File names
- * and formats are in {@code dev.cairn.backup.archive}.
+ * member writes, and {@link dev.cairn.backup.schedule.Timelines} records the history of its state. A {@code
+ * BackupBranches} compares that history with a destination. {@code FullBackups} takes full backups and applies the
+ * {@code Retention}, {@code RevisionArchive} archives the revisions between them, and {@code Uploads} copies both to a
+ * bucket. File names and formats are in {@code dev.cairn.backup.archive}.
  *
  * <p><b>One member writes</b>, normally the leader. It decides by the content of its directory. Members that share a
  * directory continue where the previous writer stopped. Members with separate directories each have their own schedule,

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.Selection;
+import dev.cairn.backup.remote.BranchChoice;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -78,7 +78,7 @@ class BackupDirectoryTest {
         assertThat(top.resolve("not-mounted")).doesNotExist();
     }
 
-    private static Selection find(Path directory) throws IOException {
+    private static BranchChoice find(Path directory) throws IOException {
         return BackupSource.of(directory, null).open(directory, WorkProgress.UNSEEN);
     }
 

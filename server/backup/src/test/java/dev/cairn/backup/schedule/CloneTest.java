@@ -8,7 +8,7 @@ import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.Selection;
+import dev.cairn.backup.remote.BranchChoice;
 import dev.cairn.files.Directories;
 import dev.cairn.mvcc.Table;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -140,7 +140,7 @@ class CloneTest {
         rehearsal.stop();
         assertThat(production.leading().status().getFork())
                 .contains(rehearsal.directoryOf(1).name());
-        Selection selection = rehearsal.open(rehearsal.source());
+        BranchChoice selection = rehearsal.open(rehearsal.source());
         assertThat(selection.eldersThatWentOn(selection.branchOf(rehearsal.timeline())))
                 .map(Branch::id)
                 .containsExactly(production.timeline());

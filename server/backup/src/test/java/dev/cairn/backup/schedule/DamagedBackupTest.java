@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.Selection;
+import dev.cairn.backup.remote.BranchChoice;
 import dev.cairn.mvcc.Table;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,7 +90,7 @@ class DamagedBackupTest {
     }
 
     private List<String> listedDamage() throws IOException {
-        Selection selection = cluster.open(cluster.source());
+        BranchChoice selection = cluster.open(cluster.source());
         return selection.coverage(selection.branchOf(cluster.timeline())).damage();
     }
 

@@ -8,7 +8,7 @@ import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.files.Directories;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EarlierBackupsTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
     private static final String CLUSTER = BackupDirectory.hex(BackupFixture.CLUSTER);
-    private static final String FOUNDING = Link.directoryOf(BackupFixture.CLUSTER, BackupFixture.FOUNDING);
+    private static final String FOUNDING = BackupLink.directoryOf(BackupFixture.CLUSTER, BackupFixture.FOUNDING);
 
     @TempDir
     Path top;
@@ -80,7 +80,7 @@ class EarlierBackupsTest {
     void shouldContinueAfterAnUpgrade(boolean labelled) throws IOException {
         Instant then = production.fixture.now().plus(MINUTE);
         runEarlierRelease(production, MINUTE.multipliedBy(2), labelled ? FOUNDING : CLUSTER);
-        production.link = labelled ? null : Link.continues(CLUSTER);
+        production.link = labelled ? null : BackupLink.continues(CLUSTER);
         Path symbolic = Files.createSymbolicLink(
                 top.resolve("link"), top.resolve("all").resolve(labelled ? FOUNDING : CLUSTER));
         production.start(1, "all");
@@ -127,7 +127,7 @@ class EarlierBackupsTest {
         for (int i = 0; i < revisions; i++) {
             twin.fixture.put("twin-" + i, 0);
         }
-        twin.link = upgraded ? Link.continues(CLUSTER) : null;
+        twin.link = upgraded ? BackupLink.continues(CLUSTER) : null;
         twin.start(1, "all");
         twin.write(MINUTE);
         assertRefused(2);
@@ -154,7 +154,7 @@ class EarlierBackupsTest {
     @Test
     void shouldNotPassOverAnUpgradedClusterWhoseFullBackupIsMissing() throws IOException {
         runEarlierRelease(production, MINUTE, CLUSTER);
-        production.link = Link.continues(CLUSTER);
+        production.link = BackupLink.continues(CLUSTER);
         production.start(1, "all");
         production.write(MINUTE);
         Files.delete(production.directoryOf(1).fulls().get(0).file());
@@ -166,7 +166,7 @@ class EarlierBackupsTest {
         runEarlierRelease(production, MINUTE, CLUSTER);
         TestCluster restored = new TestCluster(top);
         restored.divergeFrom(production);
-        restored.link = new Link(Link.Kind.RESTORED, CLUSTER, production.fixture.now(), 7_000_000_000L);
+        restored.link = new BackupLink(BackupLink.Kind.RESTORED, CLUSTER, production.fixture.now(), 7_000_000_000L);
         restored.elect(2);
         restored.down.add(2L);
         restored.start(1, "all");
@@ -179,11 +179,11 @@ class EarlierBackupsTest {
     @Test
     void shouldKeepTheLinkOfADataDirectory() throws IOException {
         Path log = Files.createDirectory(top.resolve("wal"));
-        Link upgraded = Link.continues(CLUSTER);
+        BackupLink upgraded = BackupLink.continues(CLUSTER);
         assertThat(ScheduledBackups.openLink(log, BackupFixture.CLUSTER, false)).isNull();
         assertThat(ScheduledBackups.openLink(log, BackupFixture.CLUSTER, true)).isEqualTo(upgraded);
         assertThat(ScheduledBackups.openLink(log, BackupFixture.CLUSTER, false)).isEqualTo(upgraded);
-        Link restored = new Link(Link.Kind.RESTORED, FOUNDING, Instant.EPOCH, 7);
+        BackupLink restored = new BackupLink(BackupLink.Kind.RESTORED, FOUNDING, Instant.EPOCH, 7);
         restored.store(log);
         assertThat(ScheduledBackups.openLink(log, BackupFixture.CLUSTER, true)).isEqualTo(restored);
     }

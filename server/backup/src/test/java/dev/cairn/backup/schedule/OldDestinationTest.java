@@ -10,7 +10,7 @@ import dev.cairn.backup.archive.Coverage;
 import dev.cairn.backup.archive.Outline;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.Selection;
+import dev.cairn.backup.remote.BranchChoice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -95,7 +95,7 @@ class OldDestinationTest {
         cluster.write(ofMinutes(1));
         cluster.stop();
 
-        Selection selection = cluster.open(cluster.source());
+        BranchChoice selection = cluster.open(cluster.source());
         Branch branch = selection.branchOf(cluster.timeline());
         assertThat(branch.files().segments()).hasSizeLessThan(2 * limits.segments());
         aged.requests.clear();

@@ -8,8 +8,8 @@ import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.remote.BranchChoice;
 import dev.cairn.backup.remote.Encryption;
-import dev.cairn.backup.remote.Selection;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.config.UploadSettings;
@@ -20,7 +20,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.ReportRequest;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -81,7 +81,7 @@ final class TestCluster {
     Encryption key;
 
     @Nullable
-    Link link;
+    BackupLink link;
 
     /** The size of the volume of each backup directory. */
     long volumeBytes = Long.MAX_VALUE;
@@ -345,7 +345,7 @@ final class TestCluster {
                 : BackupSource.of(new BackupBucket(bucket, URL, key, limits));
     }
 
-    Selection open(BackupSource source) throws IOException {
+    BranchChoice open(BackupSource source) throws IOException {
         return source.open(Files.createTempDirectory(top, "scratch"), WorkProgress.UNSEEN);
     }
 
@@ -373,7 +373,7 @@ final class TestCluster {
 
     /** The ranges of revisions that {@code etcdutl backup list} shows, each as "first-last". */
     List<String> restorable() throws IOException {
-        Selection selection = open(source());
+        BranchChoice selection = open(source());
         return selection.coverage(selection.branchOf(timeline())).ranges().stream()
                 .map(range -> range.first() + "-" + range.last())
                 .toList();
@@ -386,7 +386,7 @@ final class TestCluster {
 
     /** Does what {@code etcdutl backup choose} does for this cluster. */
     void choose() throws IOException {
-        Selection selection = open(source());
+        BranchChoice selection = open(source());
         selection.choose(selection.branchOf(timeline()));
     }
 

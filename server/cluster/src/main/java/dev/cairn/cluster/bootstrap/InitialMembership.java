@@ -13,7 +13,7 @@ import dev.cairn.config.InitialCluster;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.DiscoveryException;
 import dev.cairn.member.api.StartException;
-import dev.cairn.member.membership.Founders;
+import dev.cairn.member.membership.BootstrapMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.EmptiedDirectoryException;
@@ -78,7 +78,7 @@ final class InitialMembership {
         if (error.isPresent()) {
             throw new StartException(error.get());
         }
-        List<Member> members = Founders.of("initial", named, token());
+        List<Member> members = BootstrapMembers.of("initial", named, token());
         Member self = self(members);
         PeerQueries.RemoteCluster running = running(members);
         if (running != null && repairsEmptyDirectory() && hasStartedWithout(running, self)) {
@@ -144,7 +144,7 @@ final class InitialMembership {
         } catch (ConfigException e) {
             throw new DiscoveryException("discovery: invalid peer URL", e);
         }
-        List<Member> members = Founders.of("discovery", found, token());
+        List<Member> members = BootstrapMembers.of("discovery", found, token());
         if (members.stream().noneMatch(member -> member.id() == self)) {
             // Founding members with the same name were merged into one.
             throw new StartException("discovery cluster " + InitialCluster.text(found)
@@ -159,7 +159,7 @@ final class InitialMembership {
         if (named.get(config.name()) == null) {
             throw unknownName();
         }
-        List<Member> members = Founders.of("initial", named, token());
+        List<Member> members = BootstrapMembers.of("initial", named, token());
         if (discovers()) {
             throw new StartException("discovery URL should not be set when joining existing initial cluster");
         }

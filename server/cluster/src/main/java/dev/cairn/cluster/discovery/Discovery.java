@@ -1,13 +1,14 @@
 package dev.cairn.cluster.discovery;
 
-import dev.cairn.cluster.discovery.Registry.Step;
+import dev.cairn.cluster.discovery.DiscoveryKeys.Step;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
  * etcd's discovery protocol, which is the same for v2 and v3. The operator puts the size of the cluster into a
- * {@link Registry}. Each founding member registers, and waits until that many have done so. Later members are refused.
+ * {@link DiscoveryKeys}. Each founding member registers, and waits until that many have done so. Later members are
+ * refused.
  *
  * <p>If the service does not respond, the step is repeated without limit, after a pause that doubles up to 256 s,
  * because the service may be started after the members.
@@ -18,13 +19,13 @@ final class Discovery {
     private static final int DOUBLINGS_MAX = 8;
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    private final Registry registry;
+    private final DiscoveryKeys registry;
     private final long memberId;
 
     /** The attempts that have failed since the last step that succeeded. */
     private int failures;
 
-    Discovery(Registry registry, long memberId) {
+    Discovery(DiscoveryKeys registry, long memberId) {
         this.registry = registry;
         this.memberId = memberId;
     }
@@ -35,7 +36,7 @@ final class Discovery {
      * @param urls the member as {@code name=url} pairs
      * @throws DiscoveryFailure when the registry has no valid size, or its cluster is full
      */
-    Founders register(String urls) throws DiscoveryFailure, InterruptedException {
+    RegisteredMembers register(String urls) throws DiscoveryFailure, InterruptedException {
         // This read keeps the member from registering with a full cluster.
         read();
         while (!registry.register(urls)) {
@@ -46,8 +47,8 @@ final class Discovery {
     }
 
     /** Waits until enough members have registered, and returns them. */
-    Founders awaitOthers(Founders known) throws DiscoveryFailure, InterruptedException {
-        Founders founders = known;
+    RegisteredMembers awaitOthers(RegisteredMembers known) throws DiscoveryFailure, InterruptedException {
+        RegisteredMembers founders = known;
         while (!founders.isComplete() && !registry.watch(founders)) {
             pause(Step.WATCH);
             // The current state includes the events that the watch has missed.
@@ -56,11 +57,11 @@ final class Discovery {
         return founders;
     }
 
-    private Founders read() throws DiscoveryFailure, InterruptedException {
+    private RegisteredMembers read() throws DiscoveryFailure, InterruptedException {
         while (true) {
             Optional<String> size = registry.size();
             if (size.isPresent()) {
-                Founders founders = new Founders(parseSize(size.get()));
+                RegisteredMembers founders = new RegisteredMembers(parseSize(size.get()));
                 if (registry.list(founders)) {
                     failures = 0;
                     founders.requireRoomFor(memberId);

@@ -1,7 +1,7 @@
 package dev.cairn.cluster.discovery;
 
 import dev.cairn.cluster.discovery.DiscoveryFailure.Reason;
-import dev.cairn.cluster.discovery.Founders.Founder;
+import dev.cairn.cluster.discovery.RegisteredMembers.Founder;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.DiscoveryUrl;
 import dev.cairn.config.InitialCluster;
@@ -25,7 +25,7 @@ import org.slf4j.spi.LoggingEventBuilder;
  *
  * <p>Confined to the thread that starts the member; blocks.
  */
-public final class V2Registry implements Registry {
+public final class V2Registry implements DiscoveryKeys {
     private static final Logger LOG = LoggerFactory.getLogger(V2Registry.class);
     private static final String CONFIG = "/_config";
     private static final int KEY_NOT_FOUND = 100;
@@ -59,9 +59,9 @@ public final class V2Registry implements Registry {
                     .log();
         }
         Discovery discovery = new Discovery(registry, memberId);
-        Founders known = discovery.register(urls);
+        RegisteredMembers known = discovery.register(urls);
         known.registered().forEach(registry::logFounder);
-        Founders founders = discovery.awaitOthers(known);
+        RegisteredMembers founders = discovery.awaitOthers(known);
         // The reads of v2 are not linearizable, so the last one may have lacked this member.
         founders.requireRoomFor(memberId);
         registry.line(LOG.atInfo(), "found all needed peers from discovery server")
@@ -71,7 +71,7 @@ public final class V2Registry implements Registry {
         return founders.initialCluster();
     }
 
-    private static void requireUniqueNames(Founders founders) throws DiscoveryFailure {
+    private static void requireUniqueNames(RegisteredMembers founders) throws DiscoveryFailure {
         try {
             if (InitialCluster.parse(founders.initialCluster()).size() != founders.size()) {
                 throw new DiscoveryFailure(Reason.DUPLICATE_NAME);
@@ -95,7 +95,7 @@ public final class V2Registry implements Registry {
     }
 
     @Override
-    public boolean list(Founders founders) throws DiscoveryFailure {
+    public boolean list(RegisteredMembers founders) throws DiscoveryFailure {
         V2Keys.Response response = get("");
         if (response == null) {
             return false;
@@ -145,7 +145,7 @@ public final class V2Registry implements Registry {
     }
 
     @Override
-    public boolean watch(Founders founders) throws DiscoveryFailure {
+    public boolean watch(RegisteredMembers founders) throws DiscoveryFailure {
         while (!founders.isComplete()) {
             int found = founders.registered().size();
             line(LOG.atInfo(), "found peers from discovery server; waiting for more")

@@ -1,7 +1,7 @@
 package dev.cairn.cluster.discovery;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.cluster.discovery.Founders.Founder;
+import dev.cairn.cluster.discovery.RegisteredMembers.Founder;
 import dev.cairn.config.DiscoverySettings;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.member.membership.MemberIdentity;
@@ -25,7 +25,7 @@ import org.slf4j.spi.LoggingEventBuilder;
  *
  * <p>Confined to the thread that starts the member; blocks.
  */
-public final class V3Registry implements Registry {
+public final class V3Registry implements DiscoveryKeys {
     private static final Logger LOG = LoggerFactory.getLogger(V3Registry.class);
     private static final String PREFIX = "/_etcd/registry/";
 
@@ -86,7 +86,7 @@ public final class V3Registry implements Registry {
     }
 
     @Override
-    public boolean list(Founders founders) throws InterruptedException {
+    public boolean list(RegisteredMembers founders) throws InterruptedException {
         try {
             RangeResponse response = service.get(range(membersPrefix, membersEnd));
             response.getKvsList().forEach(pair -> add(founders, pair));
@@ -114,7 +114,7 @@ public final class V3Registry implements Registry {
     }
 
     @Override
-    public boolean watch(Founders founders) throws InterruptedException {
+    public boolean watch(RegisteredMembers founders) throws InterruptedException {
         logProgress("waiting for peers from discovery service", founders);
         try {
             service.watch(ByteString.copyFromUtf8(membersPrefix), membersEnd, founders.revision() + 1, response -> {
@@ -132,7 +132,7 @@ public final class V3Registry implements Registry {
     }
 
     /** Adds a founding member. Invalid and duplicate entries are logged and skipped. */
-    private void add(Founders founders, KeyValue pair) {
+    private void add(RegisteredMembers founders, KeyValue pair) {
         String key = pair.getKey().toStringUtf8().strip();
         Founder founder = new Founder(key, pair.getValue().toStringUtf8().strip(), pair.getCreateRevision());
         if (!founder.hasName()) {
@@ -179,7 +179,7 @@ public final class V3Registry implements Registry {
                 .log();
     }
 
-    private void logProgress(String message, Founders founders) {
+    private void logProgress(String message, RegisteredMembers founders) {
         line(settings, LOG.atInfo(), message)
                 .addKeyValue("clusterSize", founders.size())
                 .addKeyValue("found-peers", founders.registered().size())

@@ -2,7 +2,7 @@ package dev.cairn.cluster.peer;
 
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Promotion;
@@ -33,7 +33,7 @@ public final class MemberPromotion implements Promotion {
         access.check(
                 Operation.MEMBER_PROMOTE,
                 request,
-                new Credentials(given, null, Runnable::run),
+                new CallerIdentity(given, null, Runnable::run),
                 completion.after(who -> reconfiguration.promote(
                         memberId, completion.after(view -> completion.complete(view.members())))));
     }

@@ -3,8 +3,8 @@ package dev.cairn.cluster.peer;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.SharedLookups;
-import dev.cairn.member.Leases;
 import dev.cairn.member.MemberEnvironment;
+import dev.cairn.member.MemberLeases;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.history.HistoryGuard;
@@ -135,7 +135,7 @@ public final class PeerLinks implements AutoCloseable {
     }
 
     /** Reaches the leader's lessor, on this member or another one. */
-    public LeaderLessor leases(Replication replication, Leases leases) {
+    public LeaderLessor leases(Replication replication, MemberLeases leases) {
         return new ForwardedLeases(leases.lessor(), leases.renewals(), leaderRequests(replication));
     }
 

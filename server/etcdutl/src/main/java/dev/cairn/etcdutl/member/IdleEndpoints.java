@@ -22,7 +22,7 @@ final class IdleEndpoints {
     private IdleEndpoints() {}
 
     /** Whether the name of each endpoint is known not to exist. */
-    static boolean haveNoNames(Endpoints endpoints) throws ConfigException {
+    static boolean haveNoNames(ClusterEndpoints endpoints) throws ConfigException {
         for (String endpoint : endpoints.all()) {
             try {
                 new SystemNames().addresses(endpoints.url(endpoint).host());
@@ -37,7 +37,7 @@ final class IdleEndpoints {
     }
 
     /** Whether all endpoints stay idle for {@link #CONFIRMATION}. */
-    static boolean confirm(Endpoints endpoints, int keptCount) throws InterruptedException {
+    static boolean confirm(ClusterEndpoints endpoints, int keptCount) throws InterruptedException {
         long startNanos = System.nanoTime();
         while (endpoints.all().stream().allMatch(endpoint -> isIdle(endpoints, endpoint, keptCount))) {
             if (System.nanoTime() - startNanos >= CONFIRMATION.toNanos()) {
@@ -52,7 +52,7 @@ final class IdleEndpoints {
      * A member without a quorum lists no members if it has just started, or if that needs a login. Its diagnosis still
      * has their IDs, and shows that there is something to remove if they are more than are to stay.
      */
-    private static boolean isIdle(Endpoints endpoints, String endpoint, int keptCount) {
+    private static boolean isIdle(ClusterEndpoints endpoints, String endpoint, int keptCount) {
         try {
             Diagnosis view = endpoints.diagnose(endpoint);
             return view.getLeader() == 0 && view.getMembersCount() <= keptCount;

@@ -5,9 +5,9 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.FoundingPlan;
 import dev.cairn.member.repair.Presence;
+import dev.cairn.member.repair.PresenceRound;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.member.repair.Survey;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
 import dev.cairn.peers.PeerRoutes;
@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the peers of {@code --initial-cluster} whether this member may begin a cluster, by the {@link Survey} that its
- * server would make. Confined to the main thread.
+ * Asks the peers of {@code --initial-cluster} whether this member may begin a cluster, by the {@link PresenceRound}
+ * that its server would make. Confined to the main thread.
  */
 public final class ListedPeers implements AutoCloseable {
     private static final long POLL_MILLIS = 20;
@@ -33,7 +33,7 @@ public final class ListedPeers implements AutoCloseable {
     private final FoundingPlan plan;
     private final EventLoops loops;
     private final PeerClient client;
-    private final Survey.Transport transport;
+    private final PresenceRound.Transport transport;
     private long emptyNanos;
 
     public ListedPeers(ServerConfig config) throws IOException, StartException {
@@ -72,8 +72,8 @@ public final class ListedPeers implements AutoCloseable {
     public boolean awaitEmpty(Duration limit, PrintWriter err) throws IOException, InterruptedException {
         Waiting waiting = new Waiting(limit, err);
         while (true) {
-            Survey.Outcome outcome = survey();
-            if (outcome.peerRuns() || outcome.verdict() == Survey.Verdict.FOUND) {
+            PresenceRound.Outcome outcome = survey();
+            if (outcome.peerRuns() || outcome.verdict() == PresenceRound.Verdict.FOUND) {
                 emptyNanos = System.nanoTime();
                 return !outcome.peerRuns();
             }
@@ -91,10 +91,10 @@ public final class ListedPeers implements AutoCloseable {
     }
 
     /** Each question has a time limit. */
-    private Survey.Outcome survey() throws InterruptedException {
-        Survey survey = new Survey(plan, transport);
+    private PresenceRound.Outcome survey() throws InterruptedException {
+        PresenceRound survey = new PresenceRound(plan, transport);
         while (true) {
-            Survey.Outcome outcome = survey.advance();
+            PresenceRound.Outcome outcome = survey.advance();
             if (outcome != null) {
                 return outcome;
             }

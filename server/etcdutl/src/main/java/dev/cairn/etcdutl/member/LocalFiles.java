@@ -10,7 +10,7 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.directory.StoppedMember;
-import dev.cairn.storage.quorum.Examination;
+import dev.cairn.storage.quorum.DirectoryInspection;
 import dev.cairn.storage.quorum.Survivor;
 import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
@@ -105,7 +105,7 @@ public final class LocalFiles implements AutoCloseable {
         // Opening a damaged store could crash this process, so it is examined first.
         try (ProgressLine progress = new ProgressLine(err)) {
             Survivor.Content content =
-                    Examination.of(dataDir, lock, true, progress).content();
+                    DirectoryInspection.of(dataDir, lock, true, progress).content();
             return content == null ? 0 : content.revision();
         } catch (IOException | StartException | RuntimeException e) {
             err.println("The revision of the old data is not known: " + e.getMessage());

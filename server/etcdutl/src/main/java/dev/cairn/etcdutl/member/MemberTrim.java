@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  */
 public final class MemberTrim {
     private final KeptMembers kept;
-    private final Endpoints endpoints;
+    private final ClusterEndpoints endpoints;
     private final Waiting waiting;
     private final Retries retries;
     private final PrintWriter out;
@@ -43,7 +43,7 @@ public final class MemberTrim {
     private Optional<String> staying = Optional.empty();
 
     /** @param err gets the reasons for waiting */
-    public MemberTrim(KeptMembers kept, Endpoints endpoints, Duration limit, PrintWriter out, PrintWriter err) {
+    public MemberTrim(KeptMembers kept, ClusterEndpoints endpoints, Duration limit, PrintWriter out, PrintWriter err) {
         this.kept = kept;
         this.endpoints = endpoints;
         this.waiting = new Waiting(limit, err);

@@ -29,12 +29,12 @@ import javax.net.ssl.SSLException;
  * knows which peers are connected. Confined to the main thread.
  */
 public final class MembershipSteps {
-    private final Endpoints endpoints;
+    private final ClusterEndpoints endpoints;
     private final Retries retries;
     private final PrintWriter err;
 
     /** @param err gets the reasons for waiting */
-    public MembershipSteps(Endpoints endpoints, Duration limit, PrintWriter err) {
+    public MembershipSteps(ClusterEndpoints endpoints, Duration limit, PrintWriter err) {
         this.endpoints = endpoints;
         this.retries = new Retries(endpoints, new Waiting(limit, err));
         this.err = err;

@@ -28,7 +28,7 @@ final class Retries {
             EtcdError.MEMBER_NOT_FOUND,
             EtcdError.MEMBER_NOT_LEARNER);
 
-    private final Endpoints endpoints;
+    private final ClusterEndpoints endpoints;
     private final Waiting waiting;
     private String lastSuccessful = "";
 
@@ -42,7 +42,7 @@ final class Retries {
         R take() throws IOException, InterruptedException;
     }
 
-    Retries(Endpoints endpoints, Waiting waiting) {
+    Retries(ClusterEndpoints endpoints, Waiting waiting) {
         this.endpoints = endpoints;
         this.waiting = waiting;
     }

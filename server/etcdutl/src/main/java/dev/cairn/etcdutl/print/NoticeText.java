@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl.print;
 
-import dev.cairn.config.Notice;
+import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.Outcome;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -11,13 +11,13 @@ public final class NoticeText {
 
     /** The server prints an error of syntax before its usage, and logs any other error last. */
     public static String reason(Outcome.Exit exit) {
-        List<Notice> notices = exit.notices();
+        List<ConfigNotice> notices = exit.notices();
         return notices.isEmpty()
                 ? exit.stderr().lines().findFirst().orElse("these flags start no member")
                 : of(notices.get(notices.size() - 1));
     }
 
-    public static String of(Notice notice) {
+    public static String of(ConfigNotice notice) {
         return notice.message()
                 + notice.fields().stream()
                         .map(field -> "; " + field.key() + ": " + field.value())

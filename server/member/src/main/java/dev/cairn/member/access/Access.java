@@ -94,7 +94,7 @@ public final class Access {
     /**
      * Determines the caller's identity: NONE when it presents none. Fails with INVALID_AUTH_TOKEN or TOO_MANY_REQUESTS.
      */
-    public void identify(Credentials caller, Completion<AuthInfo> then) {
+    public void identify(CallerIdentity caller, Completion<AuthInfo> then) {
         AuthSnapshot now = store.snapshot();
         if (!now.isEnabled()) {
             then.complete(AuthInfo.NONE);
@@ -125,7 +125,7 @@ public final class Access {
      * @param lasting whether a token that has been accepted for this call counts even if it has expired since
      */
     @Nullable
-    AuthInfo identityOf(Credentials caller, AuthSnapshot now, boolean lasting) {
+    AuthInfo identityOf(CallerIdentity caller, AuthSnapshot now, boolean lasting) {
         String token = caller.token();
         if (token == null) {
             return ofCertificate(caller, now);
@@ -153,14 +153,14 @@ public final class Access {
      *
      * @param owner ends what the review refuses; called on the executor of the credentials
      */
-    public Grant follow(Credentials caller, Consumer<Grant.Review> owner) {
+    public Grant follow(CallerIdentity caller, Consumer<Grant.Review> owner) {
         Grant grant = new Grant(this, store, authorizer, caller, owner);
         grant.open();
         return grant;
     }
 
     /** The user that the credentials prove at this moment; empty for none. */
-    public String nameOf(Credentials caller) {
+    public String nameOf(CallerIdentity caller) {
         AuthSnapshot now = store.snapshot();
         if (!now.isEnabled()) {
             return "";
@@ -170,7 +170,7 @@ public final class Access {
     }
 
     /** The caller's name and permissions, as this member has them. Unlike etcd's calls, this needs no quorum. */
-    public IdentityResponse describe(Credentials caller) {
+    public IdentityResponse describe(CallerIdentity caller) {
         AuthSnapshot now = store.snapshot();
         IdentityResponse.Builder identity = IdentityResponse.newBuilder().setUser(nameOf(caller));
         try {
@@ -191,7 +191,7 @@ public final class Access {
      * Completes with the caller's identity if it may perform the operation. Otherwise fails with the reason, or as
      * {@link #identify} does.
      */
-    public void check(Operation operation, Message request, Credentials caller, Completion<AuthInfo> then) {
+    public void check(Operation operation, Message request, CallerIdentity caller, Completion<AuthInfo> then) {
         Function<AuthInfo, @Nullable AuthError> authorization =
                 who -> authorizer.onServe(store.snapshot(), who, operation, request);
         if (isOn() && operation.changesCluster()) {
@@ -202,12 +202,12 @@ public final class Access {
     }
 
     /** Like {@link #check}, for role root, by all changes of users that any member has acknowledged. */
-    public void checkRoot(Credentials caller, Completion<AuthInfo> then) {
+    public void checkRoot(CallerIdentity caller, Completion<AuthInfo> then) {
         catchUpAndAuthorize(caller, who -> store.snapshot().refusalUnlessRoot(who), then);
     }
 
     private void catchUpAndAuthorize(
-            Credentials caller, Function<AuthInfo, @Nullable AuthError> authorization, Completion<AuthInfo> then) {
+            CallerIdentity caller, Function<AuthInfo, @Nullable AuthError> authorization, Completion<AuthInfo> then) {
         Consumer<@Nullable EtcdError> decide = error -> {
             if (error == null) {
                 authorize(caller, authorization, then);
@@ -221,7 +221,7 @@ public final class Access {
     }
 
     /** @param decide runs on the caller's executor after a linearizable read, with its error; null for none */
-    private void catchUp(Credentials caller, Consumer<@Nullable EtcdError> decide, Completion<AuthInfo> then) {
+    private void catchUp(CallerIdentity caller, Consumer<@Nullable EtcdError> decide, Completion<AuthInfo> then) {
         Consumer<@Nullable EtcdError> handOver = error -> {
             try {
                 caller.executor().execute(() -> decide.accept(error));
@@ -243,7 +243,7 @@ public final class Access {
     }
 
     /** Like {@link #check}, for a read-only transaction. */
-    public void checkReadOnly(TxnRequest request, Credentials caller, Completion<AuthInfo> then) {
+    public void checkReadOnly(TxnRequest request, CallerIdentity caller, Completion<AuthInfo> then) {
         authorize(caller, who -> authorizer.onReadOnlyTxn(store.snapshot(), who, request), then);
     }
 
@@ -256,7 +256,7 @@ public final class Access {
     }
 
     private void authorize(
-            Credentials caller, Function<AuthInfo, @Nullable AuthError> authorization, Completion<AuthInfo> then) {
+            CallerIdentity caller, Function<AuthInfo, @Nullable AuthError> authorization, Completion<AuthInfo> then) {
         if (!isOn()) {
             then.complete(AuthInfo.NONE);
             return;
@@ -273,7 +273,7 @@ public final class Access {
         }));
     }
 
-    private AuthInfo ofCertificate(Credentials caller, AuthSnapshot now) {
+    private AuthInfo ofCertificate(CallerIdentity caller, AuthSnapshot now) {
         String name = namedByCertificate ? PeerCertificate.commonName(caller.session()) : null;
         return name == null ? AuthInfo.NONE : new AuthInfo(name, now.revision());
     }
@@ -285,7 +285,7 @@ public final class Access {
      *
      * @param reached whether this member has applied the entry from which the token stems
      */
-    private void awaitToken(Credentials caller, String token, BooleanSupplier reached, Completion<AuthInfo> then) {
+    private void awaitToken(CallerIdentity caller, String token, BooleanSupplier reached, Completion<AuthInfo> then) {
         Consumer<@Nullable EtcdError> decide = error -> {
             if (then.isAbandoned()) {
                 then.fail(EtcdError.REQUEST_CANCELED);

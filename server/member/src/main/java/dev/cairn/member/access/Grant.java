@@ -74,7 +74,7 @@ public final class Grant {
     private final Access access;
     private final AuthStore store;
     private final RequestAuthorizer authorizer;
-    private final Credentials caller;
+    private final CallerIdentity caller;
     private final Consumer<Review> owner;
     private final Runnable listener = this::reviewLater;
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -83,7 +83,7 @@ public final class Grant {
     /** The users and roles that the owner has acted on last. */
     private AuthSnapshot reviewed;
 
-    Grant(Access access, AuthStore store, RequestAuthorizer authorizer, Credentials caller, Consumer<Review> owner) {
+    Grant(Access access, AuthStore store, RequestAuthorizer authorizer, CallerIdentity caller, Consumer<Review> owner) {
         this.access = access;
         this.store = store;
         this.authorizer = authorizer;

@@ -4,7 +4,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
-import dev.cairn.member.membership.Founders;
+import dev.cairn.member.membership.BootstrapMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import java.util.List;
@@ -28,7 +28,7 @@ public record FoundingPlan(Member self, List<Member> members, List<Member> witne
     public static FoundingPlan of(ServerConfig config) throws StartException {
         List<Member> members;
         try {
-            members = Founders.of("initial", config.initialClusterMembers(), config.initialClusterToken());
+            members = BootstrapMembers.of("initial", config.initialClusterMembers(), config.initialClusterToken());
         } catch (ConfigException e) {
             throw new StartException("error setting up initial cluster: " + e.getMessage(), e);
         }

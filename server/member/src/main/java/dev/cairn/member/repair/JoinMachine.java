@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * The part of {@link SupervisorMachine} for a member with {@code --auto-join} that belongs to no cluster: it is empty,
  * or its files are those of a removed member. It also has the rows of the {@link CopyCheck}. Stateless.
  *
- * <p>Each second, a Seeking member makes a {@link Survey}. If the verdict is ASK, it then sends the round of requests
- * that a repair sends ({@link Repair}), marked as those of a member that joins.
+ * <p>Each second, a Seeking member makes a {@link PresenceRound}. If the verdict is ASK, it then sends the round of
+ * requests that a repair sends ({@link Repair}), marked as those of a member that joins.
  *
  * <pre>
  * state     event           condition                                 next state
@@ -109,7 +109,7 @@ final class JoinMachine {
         return exits ? to(new Ended(null), new RefuseStart(refusal)) : to(state, new Wait(refusal));
     }
 
-    private static @Nullable Transition surveyed(Seeking state, Survey.Outcome outcome, long nowNanos) {
+    private static @Nullable Transition surveyed(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
         return switch (outcome.verdict()) {
             case FOUND -> state.wasRemoved() ? null : start(Step.FOUNDING, outcome.identity(), outcome.members());
             case ENTER -> enter(state, outcome.identity(), outcome.members());
@@ -123,7 +123,7 @@ final class JoinMachine {
     }
 
     /** The state after this survey, with the times for which its findings have lasted. */
-    private static Seeking after(Seeking state, Survey.Outcome outcome, long nowNanos) {
+    private static Seeking after(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
         Long disagreementNanos = outcome.refusal().obstacle() == Obstacle.LISTS_DIFFER
                 ? Objects.requireNonNullElse(state.disagreementNanos(), nowNanos)
                 : null;

@@ -12,13 +12,13 @@ import java.util.concurrent.atomic.AtomicInteger;
  * answers may arrive on any.
  */
 final class Poll {
-    private final Survey.Transport transport;
+    private final PresenceRound.Transport transport;
     private final Set<String> asked;
     private final Map<String, Presence> answers = new ConcurrentHashMap<>();
     private final AtomicInteger inFlight = new AtomicInteger();
 
     /** @param ownUrls the URLs that are never asked */
-    Poll(Survey.Transport transport, Collection<String> ownUrls) {
+    Poll(PresenceRound.Transport transport, Collection<String> ownUrls) {
         this.transport = transport;
         asked = new HashSet<>(ownUrls);
     }

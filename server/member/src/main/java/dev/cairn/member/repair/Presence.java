@@ -7,7 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's answer to a {@link Survey}: whether it is empty, and otherwise which cluster it runs. Immutable.
+ * A member's answer to a {@link PresenceRound}: whether it is empty, and otherwise which cluster it runs. Immutable.
  *
  * @param peerUrls the URLs of the member that answers. A name may be out of date and lead to another machine, so an
  *     answer counts only for these URLs.

@@ -34,7 +34,7 @@ public final class Repair {
     /**
      * Sends requests to peers. No method blocks, and each calls {@code reply} once, within a time limit, on any thread.
      */
-    public interface Transport extends Survey.Transport {
+    public interface Transport extends PresenceRound.Transport {
         /** @param reply receives null if the peer does not respond */
         void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply);
 

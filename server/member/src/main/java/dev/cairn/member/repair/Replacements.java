@@ -147,7 +147,7 @@ public final class Replacements {
         }
     }
 
-    /** This member's answer to a {@link Survey}. */
+    /** This member's answer to a {@link PresenceRound}. */
     public Presence presence() {
         List<String> advertised = EtcdUrl.texts(parts.config().initialAdvertisePeerUrls());
         return Presence.running(

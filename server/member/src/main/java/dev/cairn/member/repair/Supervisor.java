@@ -121,7 +121,7 @@ public final class Supervisor implements Duty {
     private final RepairFiles files;
     private final Host host;
     private final RepairJournal journal;
-    private final Rounds rounds = new Rounds();
+    private final PeerRounds rounds = new PeerRounds();
     private final RefusalLog refusals = new RefusalLog();
     private volatile SupervisorState state = new Closed(null);
 
@@ -212,7 +212,7 @@ public final class Supervisor implements Duty {
         return now instanceof Seeking || now instanceof Checking || now instanceof Retired;
     }
 
-    /** The answer to a {@link Survey} during a pause; null if the member has none yet, or is about to start. */
+    /** The answer to a {@link PresenceRound} during a pause; null if the member has none yet, or is about to start. */
     public @Nullable Presence presence() {
         return presence;
     }
@@ -328,30 +328,30 @@ public final class Supervisor implements Duty {
             presence = Presence.empty(listed);
         }
         FoundingPlan plan = isEmptyAndSeeking() ? listed.after(record.members()) : listed.allowing(false);
-        rounds.start(() -> roundOf(new Survey(plan, transport())), nowNanos);
+        rounds.start(() -> roundOf(new PresenceRound(plan, transport())), nowNanos);
     }
 
-    private static Rounds.Round roundOf(Survey survey) {
+    private static PeerRounds.Round roundOf(PresenceRound survey) {
         return () -> {
-            Survey.Outcome outcome = survey.advance();
+            PresenceRound.Outcome outcome = survey.advance();
             return outcome == null ? null : new Surveyed(outcome);
         };
     }
 
-    private Rounds.Round roundOf(CopyCheck check) {
+    private PeerRounds.Round roundOf(CopyCheck check) {
         Poll poll = new Poll(transport(), List.of());
         poll.ask(check.peerUrls());
         return () -> poll.isComplete() ? new Checked(check.refusal(poll.answers())) : null;
     }
 
-    private Rounds.Round roundOf(Repair repair) {
+    private PeerRounds.Round roundOf(Repair repair) {
         return () -> {
             ReplaceResponse response = repair.advance();
             return response == null ? null : eventOf(response);
         };
     }
 
-    private Rounds.Round askForReplacement() throws IOException {
+    private PeerRounds.Round askForReplacement() throws IOException {
         return roundOf(Repair.toReplace(config, journal.record(), files.servedIds(), run != null, transport()));
     }
 

@@ -22,8 +22,8 @@ sealed interface SupervisorAction {
         /** Begins a round of requests ({@link Repair}) at once. */
         ASK,
         /**
-         * Records the listed peers, answers their surveys from then on, and begins a {@link Survey} at once. Fails the
-         * start if the flags do not list this member.
+         * Records the listed peers, answers their surveys from then on, and begins a {@link PresenceRound} at once.
+         * Fails the start if the flags do not list this member.
          */
         SURVEY,
         /** Records durably that the member ID is removed. */

@@ -21,8 +21,8 @@ sealed interface SupervisorEvent {
      */
     record Checked(@Nullable Refusal refusal) implements SupervisorEvent {}
 
-    /** A {@link Survey} has ended. */
-    record Surveyed(Survey.Outcome outcome) implements SupervisorEvent {}
+    /** A {@link PresenceRound} has ended. */
+    record Surveyed(PresenceRound.Outcome outcome) implements SupervisorEvent {}
 
     /** The log and the store are open. */
     record Started() implements SupervisorEvent {}

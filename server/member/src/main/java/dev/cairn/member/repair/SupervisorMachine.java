@@ -483,7 +483,7 @@ final class SupervisorMachine {
                     event instanceof Replaced
                             || (event instanceof Loaded loaded && loaded.step() == Step.SETTING_ASIDE)
                             || (event instanceof Surveyed survey
-                                    && survey.outcome().verdict() == Survey.Verdict.ENTER),
+                                    && survey.outcome().verdict() == PresenceRound.Verdict.ENTER),
                     "files move without a successor");
         }
         if (actions.contains(new MoveFiles(true))) {

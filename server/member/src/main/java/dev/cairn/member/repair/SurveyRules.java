@@ -4,8 +4,8 @@ import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.Presence.Kind;
-import dev.cairn.member.repair.Survey.Outcome;
-import dev.cairn.member.repair.Survey.Verdict;
+import dev.cairn.member.repair.PresenceRound.Outcome;
+import dev.cairn.member.repair.PresenceRound.Verdict;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Concludes from the answers of a {@link Survey} whether a member founds a cluster, joins one, or waits. Immutable.
+ * Concludes from the answers of a {@link PresenceRound} whether a member founds a cluster, joins one, or waits.
+ * Immutable.
  *
  * <p>The first row that applies counts.
  *

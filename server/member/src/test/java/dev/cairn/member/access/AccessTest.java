@@ -133,7 +133,7 @@ class AccessTest {
     }
 
     private void identify(Access asked, @Nullable String token, @Nullable SSLSession session) {
-        asked.identify(new Credentials(token, session, eventLoop::add), Completion.of(outcomes::add, outcomes::add));
+        asked.identify(new CallerIdentity(token, session, eventLoop::add), Completion.of(outcomes::add, outcomes::add));
     }
 
     /** Completes the linearizable read that waits. */
@@ -235,7 +235,7 @@ class AccessTest {
         access.check(
                 operation,
                 request,
-                new Credentials(token, null, eventLoop::add),
+                new CallerIdentity(token, null, eventLoop::add),
                 Completion.of(outcomes::add, outcomes::add));
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.PresenceRound.Verdict;
 import dev.cairn.member.repair.RepairReason.Cause;
 import dev.cairn.member.repair.RepairRecord.Step;
 import dev.cairn.member.repair.SupervisorAction.GiveUp;
@@ -40,7 +41,6 @@ import dev.cairn.member.repair.SupervisorState.SettingAside;
 import dev.cairn.member.repair.SupervisorState.Starting;
 import dev.cairn.member.repair.SupervisorState.Stopped;
 import dev.cairn.member.repair.SupervisorState.Unpublished;
-import dev.cairn.member.repair.Survey.Verdict;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.testing.Transitions;
 import java.util.ArrayList;
@@ -125,7 +125,7 @@ class SupervisorMachineTest {
     }
 
     private static Surveyed surveyed(Verdict verdict, Obstacle obstacle) {
-        return new Surveyed(new Survey.Outcome(verdict, SELF, MEMBERS, new Refusal(obstacle, ""), false));
+        return new Surveyed(new PresenceRound.Outcome(verdict, SELF, MEMBERS, new Refusal(obstacle, ""), false));
     }
 
     private static Transition stepJoining(SupervisorState state, SupervisorEvent event) {

@@ -44,14 +44,14 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     private static final long NO_WATCHER = -1;
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
-    private final WatchHub hub;
+    private final SharedWatches hub;
     private final Kv kv;
     private final ServerCallStreamObserver<WatchResponse> call;
-    private final Caller caller;
+    private final ProxiedCaller caller;
     private final WatcherAdmission.Share share;
 
     /** Confined to the event loop. */
-    private final Map<Long, Watcher> watchers = new HashMap<>();
+    private final Map<Long, ProxiedWatcher> watchers = new HashMap<>();
 
     private long nextId;
     private long watcherBytes;
@@ -64,7 +64,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     private final Deque<WatchResponse> waiting = new ArrayDeque<>();
 
     @GuardedBy("lock")
-    private final List<Watcher> lagging = new ArrayList<>();
+    private final List<ProxiedWatcher> lagging = new ArrayList<>();
 
     @GuardedBy("lock")
     private long waitingBytes;
@@ -75,7 +75,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     @GuardedBy("lock")
     private boolean ended;
 
-    ClientWatches(WatchHub hub, Kv kv, ServerCallStreamObserver<WatchResponse> call, Caller caller) {
+    ClientWatches(SharedWatches hub, Kv kv, ServerCallStreamObserver<WatchResponse> call, ProxiedCaller caller) {
         this.hub = hub;
         this.kv = kv;
         this.call = call;
@@ -198,7 +198,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
             id = nextId++;
         }
         long from = request.getStartRevision() == 0 ? at.getRevision() + 1 : request.getStartRevision();
-        Watcher watcher = new Watcher(this, request, caller, id, from, at);
+        ProxiedWatcher watcher = new ProxiedWatcher(this, request, caller, id, from, at);
         watchers.put(id, watcher);
         watcherBytes += bytesOf(request);
         hub.join(watcher);
@@ -210,7 +210,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
                 + request.getRangeEnd().size();
     }
 
-    private void remove(Watcher watcher) {
+    private void remove(ProxiedWatcher watcher) {
         if (watchers.remove(watcher.id(), watcher)) {
             watcherBytes -= bytesOf(watcher.request());
             share.shrinkTo(watcherBytes);
@@ -228,7 +228,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     }
 
     private void cancel(long id) {
-        Watcher watcher = watchers.get(id);
+        ProxiedWatcher watcher = watchers.get(id);
         if (watcher != null) {
             remove(watcher);
             ResponseHeader last = hub.leave(watcher);
@@ -241,7 +241,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
         }
     }
 
-    private void forget(Watcher watcher) {
+    private void forget(ProxiedWatcher watcher) {
         lock.lock();
         try {
             lagging.remove(watcher);
@@ -251,7 +251,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     }
 
     /** Called when a member has ended the watch. */
-    void gone(Watcher watcher) {
+    void gone(ProxiedWatcher watcher) {
         caller.execute(() -> remove(watcher));
     }
 
@@ -300,7 +300,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     }
 
     /** Called when the watcher was too slow for its broadcast; it joins one again when there is room. */
-    void joinLater(Watcher watcher) {
+    void joinLater(ProxiedWatcher watcher) {
         lock.lock();
         try {
             lagging.add(watcher);
@@ -340,7 +340,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     }
 
     private void joinAgain() {
-        List<Watcher> joining;
+        List<ProxiedWatcher> joining;
         lock.lock();
         try {
             if (!waiting.isEmpty() || lagging.isEmpty() || ended || !call.isReady()) {

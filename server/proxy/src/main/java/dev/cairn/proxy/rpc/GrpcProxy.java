@@ -115,7 +115,7 @@ public final class GrpcProxy implements AutoCloseable {
         MemberList list = new MemberList(channel, settings.advertised(), proxies);
         services = new ArrayList<>();
         services.add(new KvProxy(kv, meter, metrics.proxy, memory.account(MemoryUse.CACHE)).bind());
-        WatchHub watches = new WatchHub(members.of(Traffic.WATCHES), loop, namespace, metrics.proxy, memory);
+        SharedWatches watches = new SharedWatches(members.of(Traffic.WATCHES), loop, namespace, metrics.proxy, memory);
         services.add(new WatchProxy(watches, kv, leader).bindService());
         services.add(new LeaseProxy(channel, renewals, leader, namespace).bind(members.of(Traffic.RENEWALS)));
         services.add(PassThroughService.of(
@@ -160,7 +160,7 @@ public final class GrpcProxy implements AutoCloseable {
                     .setKey(ByteString.copyFromUtf8("_"))
                     .setKeysOnly(true)
                     .build();
-            Caller.NOBODY.runApart(() -> kv.range(request, new StreamObserver<>() {
+            ProxiedCaller.NOBODY.runApart(() -> kv.range(request, new StreamObserver<>() {
                 @Override
                 public void onNext(ByteString response) {
                     read.complete(response);
@@ -205,7 +205,7 @@ public final class GrpcProxy implements AutoCloseable {
     }
 
     private void syncEndpoints() {
-        Caller.NOBODY.runApart(() -> ClusterGrpc.newStub(members.of(Traffic.CALLS))
+        ProxiedCaller.NOBODY.runApart(() -> ClusterGrpc.newStub(members.of(Traffic.CALLS))
                 .withDeadlineAfter(READ_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .memberList(MemberListRequest.getDefaultInstance(), new StreamObserver<>() {
                     @Override
@@ -247,7 +247,7 @@ public final class GrpcProxy implements AutoCloseable {
         if (settings.logged()) {
             interceptors.add(new CallLog());
         }
-        interceptors.add(new Caller.ServerSide());
+        interceptors.add(new ProxiedCaller.ServerSide());
         interceptors.add(meter);
         interceptors.add(new MemberCallMemory());
         return new ClientPort.Content(services, interceptors, calls, clientHandlers, metricsHandlers);

@@ -64,7 +64,7 @@ final class KvProxy {
     }
 
     private void range(RangeRequest request, StreamObserver<WireMessage> reply) {
-        String token = Caller.current().token();
+        String token = ProxiedCaller.current().token();
         if (request.getSerializable()) {
             if (cache.isCompacted(request)) {
                 metrics.cacheHitsTotal.increment();

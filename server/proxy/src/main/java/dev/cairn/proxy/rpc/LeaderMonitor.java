@@ -42,7 +42,7 @@ final class LeaderMonitor implements UpstreamWatch.Listener {
     void open() {
         UpstreamWatch opened = new UpstreamWatch(
                 channel,
-                new Caller("", true, null, null),
+                new ProxiedCaller("", true, null, null),
                 WatchCreateRequest.newBuilder()
                         .setKey(KEY)
                         .setStartRevision(REVISION)

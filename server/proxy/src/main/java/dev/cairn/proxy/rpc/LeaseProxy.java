@@ -58,8 +58,8 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
                 .forEach(service::addMethod);
         return service.addMethod(
                         keepAlive,
-                        (call, headers) ->
-                                (Caller.current().token().isEmpty() ? combined : forwarded).startCall(call, headers))
+                        (call, headers) -> (ProxiedCaller.current().token().isEmpty() ? combined : forwarded)
+                                .startCall(call, headers))
                 .build();
     }
 
@@ -101,7 +101,7 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
 
     @Override
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> responses) {
-        Caller caller = Caller.current();
+        ProxiedCaller caller = ProxiedCaller.current();
         ClientRenewals stream =
                 new ClientRenewals(renewals, (ServerCallStreamObserver<LeaseKeepAliveResponse>) responses, caller);
         stream.begin();
@@ -123,14 +123,14 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
 
         private final Renewals renewals;
         private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
-        private final Caller caller;
+        private final ProxiedCaller caller;
         private final Deque<LeaseKeepAliveResponse> responded = new ArrayDeque<>();
         private final Set<Request> unanswered = new LinkedHashSet<>();
         private boolean requested;
         private boolean closed;
         private boolean lastRequest;
 
-        ClientRenewals(Renewals renewals, ServerCallStreamObserver<LeaseKeepAliveResponse> call, Caller caller) {
+        ClientRenewals(Renewals renewals, ServerCallStreamObserver<LeaseKeepAliveResponse> call, ProxiedCaller caller) {
             this.renewals = renewals;
             this.call = call;
             this.caller = caller;

@@ -141,7 +141,7 @@ final class ProxyHandlers {
     private static CompletableFuture<String> read(Kv kv) {
         CompletableFuture<String> result = new CompletableFuture<>();
         RangeRequest request = RangeRequest.newBuilder().setKey(KEY).build();
-        Caller.NOBODY.runApart(() -> kv.range(request, new StreamObserver<>() {
+        ProxiedCaller.NOBODY.runApart(() -> kv.range(request, new StreamObserver<>() {
             @Override
             public void onNext(ByteString response) {
                 result.complete("");
@@ -171,7 +171,10 @@ final class ProxyHandlers {
     private static CompletableFuture<String> watch(Channel self) {
         CompletableFuture<String> result = new CompletableFuture<>();
         UpstreamWatch watch = new UpstreamWatch(
-                self, Caller.NOBODY, WatchCreateRequest.newBuilder().setKey(KEY).build(), new UpstreamWatch.Listener() {
+                self,
+                ProxiedCaller.NOBODY,
+                WatchCreateRequest.newBuilder().setKey(KEY).build(),
+                new UpstreamWatch.Listener() {
                     @Override
                     public void onResponse(UpstreamWatch from, WatchResponse response) {
                         result.complete("");

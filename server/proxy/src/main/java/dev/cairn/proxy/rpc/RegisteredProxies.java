@@ -56,7 +56,7 @@ final class RegisteredProxies implements UpstreamWatch.Listener {
 
     /** Reads the registrations and starts watching them. */
     void open() {
-        Caller.NOBODY.runApart(() -> kv.range(
+        ProxiedCaller.NOBODY.runApart(() -> kv.range(
                 RangeRequest.newBuilder()
                         .setKey(ProxyNames.first(prefix))
                         .setRangeEnd(ProxyNames.end(prefix))
@@ -97,7 +97,7 @@ final class RegisteredProxies implements UpstreamWatch.Listener {
         ByteString end = ProxyNames.end(prefix);
         new UpstreamWatch(
                         channel,
-                        Caller.NOBODY,
+                        ProxiedCaller.NOBODY,
                         WatchCreateRequest.newBuilder()
                                 .setKey(namespace == null ? first : namespace.inside(first))
                                 .setRangeEnd(namespace == null ? end : namespace.endInside(end))

@@ -51,7 +51,7 @@ final class Registration {
 
     /** Registers the proxy and keeps it registered. */
     void open() {
-        Caller.NOBODY.runApart(() -> leases.withDeadlineAfter(CALL_LIMIT_SECONDS, TimeUnit.SECONDS)
+        ProxiedCaller.NOBODY.runApart(() -> leases.withDeadlineAfter(CALL_LIMIT_SECONDS, TimeUnit.SECONDS)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build(), new Step<LeaseGrantResponse>() {
                     @Override
                     public void onNext(LeaseGrantResponse granted) {
@@ -87,7 +87,7 @@ final class Registration {
 
     private void renew(long lease, long aliveNanos) {
         long asked = System.nanoTime();
-        renewals.renew(Caller.NOBODY, lease, new Renewals.Waiting() {
+        renewals.renew(ProxiedCaller.NOBODY, lease, new Renewals.Waiting() {
             @Override
             public void renewed(LeaseKeepAliveResponse response) {
                 if (response.getTTL() > 0) {

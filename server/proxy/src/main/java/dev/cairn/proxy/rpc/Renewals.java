@@ -50,7 +50,7 @@ public final class Renewals {
     private final Executor sender = MoreExecutors.newSequentialExecutor(Runnable::run);
 
     /** @param caller is not bound to a connection */
-    private record Lease(long id, Caller caller) {}
+    private record Lease(long id, ProxiedCaller caller) {}
 
     private record Renewal(Lease lease, Set<Waiting> sharing) {}
 
@@ -68,7 +68,7 @@ public final class Renewals {
     }
 
     /** Renews a lease for a caller. Returns the task that withdraws the request; an outcome may still follow. */
-    public Runnable renew(Caller caller, long id, Waiting request) {
+    public Runnable renew(ProxiedCaller caller, long id, Waiting request) {
         Lease lease = new Lease(id, caller.shared());
         Set<Waiting> sharing;
         synchronized (lock) {

@@ -62,7 +62,7 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
 
     private <A> void read(Consumer<StreamObserver<A>> call, StreamObserver<A> reply, long silenceMillis) {
         ArrivingResponse arriving = current();
-        Caller caller = Caller.current();
+        ProxiedCaller caller = ProxiedCaller.current();
         Runnable again = Context.current().wrap(() -> {
             read(call, reply, 2 * silenceMillis);
             watchSilence(arriving, silenceMillis);

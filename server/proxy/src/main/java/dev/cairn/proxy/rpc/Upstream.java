@@ -117,7 +117,7 @@ public final class Upstream implements AutoCloseable {
         channel = ClientInterceptors.intercept(
                 connections,
                 meter,
-                new Caller.ClientSide(EtcdVersion.SERVER),
+                new ProxiedCaller.ClientSide(EtcdVersion.SERVER),
                 new SendLimit(bytes(settings.maxSendBytes())));
         reconnects = loops.group()
                 .next()

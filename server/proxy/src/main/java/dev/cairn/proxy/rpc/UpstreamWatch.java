@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpstreamWatch {
     private final Channel channel;
-    private final Caller caller;
+    private final ProxiedCaller caller;
     private final WatchCreateRequest request;
     private final Listener listener;
     private volatile @Nullable ClientCall<WatchRequest, WatchResponse> call;
@@ -30,7 +30,7 @@ final class UpstreamWatch {
         void onEnd(UpstreamWatch watch, Status status);
     }
 
-    UpstreamWatch(Channel channel, Caller caller, WatchCreateRequest request, Listener listener) {
+    UpstreamWatch(Channel channel, ProxiedCaller caller, WatchCreateRequest request, Listener listener) {
         this.channel = channel;
         this.caller = caller;
         this.request = request;

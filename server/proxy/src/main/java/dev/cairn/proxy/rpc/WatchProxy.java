@@ -8,14 +8,14 @@ import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/** The watch service; see {@link WatchHub}. Thread-safe. */
+/** The watch service; see {@link SharedWatches}. Thread-safe. */
 final class WatchProxy extends WatchGrpc.WatchImplBase {
-    private final WatchHub hub;
+    private final SharedWatches hub;
     private final Kv kv;
     private final LeaderMonitor leader;
 
     /** @param kv used to check read permissions */
-    WatchProxy(WatchHub hub, Kv kv, LeaderMonitor leader) {
+    WatchProxy(SharedWatches hub, Kv kv, LeaderMonitor leader) {
         this.hub = hub;
         this.kv = kv;
         this.leader = leader;
@@ -23,7 +23,7 @@ final class WatchProxy extends WatchGrpc.WatchImplBase {
 
     @Override
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
-        Caller caller = Caller.current();
+        ProxiedCaller caller = ProxiedCaller.current();
         ClientWatches stream = new ClientWatches(hub, kv, (ServerCallStreamObserver<WatchResponse>) responses, caller);
         stream.begin();
         if (caller.requiresLeader()) {

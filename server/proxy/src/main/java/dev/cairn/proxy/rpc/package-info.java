@@ -3,8 +3,8 @@
  * clients, or by forwarding.
  *
  * <p>Read first: {@link dev.cairn.proxy.rpc.Upstream} (the connections to the members),
- * {@link dev.cairn.proxy.rpc.KvProxy} (cached ranges), {@link dev.cairn.proxy.rpc.WatchProxy} with {@code WatchHub}
- * (many watchers, one watch), {@link dev.cairn.proxy.rpc.LeaseProxy} (many renewals, one renewal),
+ * {@link dev.cairn.proxy.rpc.KvProxy} (cached ranges), {@link dev.cairn.proxy.rpc.WatchProxy} with {@code
+ * SharedWatches} (many watchers, one watch), {@link dev.cairn.proxy.rpc.LeaseProxy} (many renewals, one renewal),
  * {@link dev.cairn.proxy.rpc.PassThroughService} (everything else).
  *
  * <p>Threading: requests arrive on the event loops of the clients' connections, responses on those of the members'

@@ -15,33 +15,33 @@ public final class Backends {
     /** If only some backends have a weight, one connection in this many goes to those without. */
     private static final int UNWEIGHTED_CHANCE = 100;
 
-    private final List<Backend> all;
+    private final List<TcpBackend> all;
     private final IntUnaryOperator belowBound;
 
     @GuardedBy("this")
     private int turn;
 
-    public Backends(List<Backend> all) {
+    public Backends(List<TcpBackend> all) {
         this(all, RandomGenerator.getDefault()::nextInt);
     }
 
     /** @param belowBound returns a random number from 0 (inclusive) to its argument (exclusive) */
-    Backends(List<Backend> all, IntUnaryOperator belowBound) {
+    Backends(List<TcpBackend> all, IntUnaryOperator belowBound) {
         this.all = List.copyOf(all);
         this.belowBound = belowBound;
     }
 
-    List<Backend> all() {
+    List<TcpBackend> all() {
         return all;
     }
 
     /** Returns null if no backend is active. */
-    synchronized @Nullable Backend next() {
-        List<Backend> weighted = new ArrayList<>();
-        List<Backend> unweighted = new ArrayList<>();
+    synchronized @Nullable TcpBackend next() {
+        List<TcpBackend> weighted = new ArrayList<>();
+        List<TcpBackend> unweighted = new ArrayList<>();
         int best = Integer.MAX_VALUE;
         int total = 0;
-        for (Backend backend : all) {
+        for (TcpBackend backend : all) {
             if (!backend.isActive() || backend.priority() > best) {
                 continue;
             }
@@ -58,7 +58,7 @@ public final class Backends {
                 !weighted.isEmpty() && (unweighted.isEmpty() || belowBound.applyAsInt(UNWEIGHTED_CHANCE) != 0);
         if (byWeight) {
             int chosen = belowBound.applyAsInt(total);
-            for (Backend backend : weighted) {
+            for (TcpBackend backend : weighted) {
                 chosen -= backend.weight();
                 if (chosen < 0) {
                     return backend;
@@ -71,7 +71,7 @@ public final class Backends {
         turn = (turn + 1) % all.size();
         // Round-robin over all backends, including inactive ones, so that the order is stable while one is unavailable.
         for (int i = 0; i < all.size(); i++) {
-            Backend candidate = all.get((turn + all.size() - 1 + i) % all.size());
+            TcpBackend candidate = all.get((turn + all.size() - 1 + i) % all.size());
             if (unweighted.contains(candidate)) {
                 turn = (turn + i) % all.size();
                 return candidate;

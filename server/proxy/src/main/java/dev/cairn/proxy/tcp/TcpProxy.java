@@ -88,7 +88,7 @@ public final class TcpProxy {
                 .setMessage("ready to proxy client requests")
                 .addKeyValue(
                         "endpoints",
-                        backends.all().stream().map(Backend::toString).toList())
+                        backends.all().stream().map(TcpBackend::toString).toList())
                 .log();
         loops.group()
                 .next()
@@ -105,7 +105,7 @@ public final class TcpProxy {
     }
 
     private void serve(Channel client) {
-        Backend backend = backends.next();
+        TcpBackend backend = backends.next();
         if (backend == null) {
             client.close();
             return;
@@ -123,7 +123,7 @@ public final class TcpProxy {
         });
     }
 
-    private void deactivate(Backend backend, String error) {
+    private void deactivate(TcpBackend backend, String error) {
         backend.setActive(false);
         LOG.atWarn()
                 .setMessage("deactivated endpoint")
@@ -151,7 +151,7 @@ public final class TcpProxy {
      * @param done called on the event loop with a {@link Channel} that has not been read from, or with the text of the
      *     last failure
      */
-    private void dial(Backend backend, EventLoop loop, Consumer<Object> done) {
+    private void dial(TcpBackend backend, EventLoop loop, Consumer<Object> done) {
         names.freshAddresses(backend.host())
                 .whenCompleteAsync(
                         (addresses, failure) -> {
@@ -188,7 +188,7 @@ public final class TcpProxy {
     }
 
     private void retry() {
-        for (Backend backend : backends.all()) {
+        for (TcpBackend backend : backends.all()) {
             if (!backend.isActive()) {
                 dial(backend, loops.group().next(), outcome -> {
                     if (outcome instanceof Channel reached) {

@@ -74,7 +74,7 @@ class RenewalsTest {
     }
 
     private Runnable renew(long lease, String name) {
-        return renewals.renew(Caller.NOBODY, lease, new Renewals.Waiting() {
+        return renewals.renew(ProxiedCaller.NOBODY, lease, new Renewals.Waiting() {
             @Override
             public void renewed(LeaseKeepAliveResponse response) {
                 outcomes.add(name);

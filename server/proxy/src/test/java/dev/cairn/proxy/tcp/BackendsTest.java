@@ -10,14 +10,14 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class BackendsTest {
-    private static Backend backend(String host, int priority, int weight) {
-        return new Backend(host, 2379, priority, weight);
+    private static TcpBackend backend(String host, int priority, int weight) {
+        return new TcpBackend(host, 2379, priority, weight);
     }
 
     private static List<String> choose(Backends backends, int count) {
         List<String> chosen = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            Backend next = backends.next();
+            TcpBackend next = backends.next();
             chosen.add(next == null ? "none" : next.host());
         }
         return chosen;
@@ -32,7 +32,7 @@ class BackendsTest {
 
     @Test
     void shouldLeaveOutWhatIsNotActive() {
-        Backend b = backend("b", 0, 0);
+        TcpBackend b = backend("b", 0, 0);
         Backends backends = new Backends(List.of(backend("a", 0, 0), b, backend("c", 0, 0)));
         b.setActive(false);
 
@@ -43,8 +43,8 @@ class BackendsTest {
 
     @Test
     void shouldUseTheBestPriorityThatIsActive() {
-        Backend first = backend("first", 1, 0);
-        Backend second = backend("second", 2, 5);
+        TcpBackend first = backend("first", 1, 0);
+        TcpBackend second = backend("second", 2, 5);
         Backends backends = new Backends(List.of(second, first));
 
         assertThat(choose(backends, 3)).containsOnly("first");

@@ -23,7 +23,7 @@ final class CampaignCall extends Contender<CampaignResponse> {
     /** The header of the transaction that put the key. The response contains it, however long the wait was. */
     private ResponseHeader header = ResponseHeader.getDefaultInstance();
 
-    CampaignCall(MemberCalls calls, CampaignRequest request, Reply<CampaignResponse> reply) {
+    CampaignCall(MemberCalls calls, CampaignRequest request, InnerCallListener<CampaignResponse> reply) {
         super(calls, request.getName(), request.getLease(), reply);
         this.value = request.getValue();
     }
@@ -71,7 +71,7 @@ final class CampaignCall extends Contender<CampaignResponse> {
         calls.call(
                 KVGrpc.getTxnMethod(),
                 Elections.resigning(key, revision),
-                Reply.of(response -> then.run(), status -> then.run()));
+                InnerCallListener.of(response -> then.run(), status -> then.run()));
     }
 
     @Override

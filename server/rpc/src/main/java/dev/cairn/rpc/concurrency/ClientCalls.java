@@ -10,8 +10,8 @@ final class ClientCalls {
     private ClientCalls() {}
 
     /** A reply that answers the call with the converted response of an inner call. */
-    static <V, R> Reply<V> answering(StreamObserver<R> call, Function<V, R> answer) {
-        return new Reply<>() {
+    static <V, R> InnerCallListener<V> answering(StreamObserver<R> call, Function<V, R> answer) {
+        return new InnerCallListener<>() {
             @Override
             public void complete(V response) {
                 if (!isCancelled(call)) {

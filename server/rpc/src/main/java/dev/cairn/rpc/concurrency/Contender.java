@@ -39,7 +39,7 @@ abstract class Contender<R> {
     final MemberCalls calls;
     final ByteString name;
     private final Session session;
-    private final Reply<R> reply;
+    private final InnerCallListener<R> reply;
     private State state = State.OPENING;
     private @Nullable PredecessorWait predecessors;
     private Runnable stopFollowing = () -> {};
@@ -56,7 +56,7 @@ abstract class Contender<R> {
      */
     long revision;
 
-    Contender(MemberCalls calls, ByteString name, long requestedLease, Reply<R> reply) {
+    Contender(MemberCalls calls, ByteString name, long requestedLease, InnerCallListener<R> reply) {
         this.calls = calls;
         this.name = name;
         this.session = new Session(calls, requestedLease);
@@ -131,8 +131,8 @@ abstract class Contender<R> {
     }
 
     /** A reply to an inner call that is ignored once this call is over. */
-    final <V> Reply<V> ifActive(Consumer<V> completed, Consumer<Status> failed) {
-        return new Reply<>() {
+    final <V> InnerCallListener<V> ifActive(Consumer<V> completed, Consumer<Status> failed) {
+        return new InnerCallListener<>() {
             @Override
             public void complete(V response) {
                 if (state != State.OVER) {
@@ -152,8 +152,8 @@ abstract class Contender<R> {
     private void enter(long opened) {
         state = State.ENTERING;
         lease = opened;
-        key = Keys.contender(name, opened);
-        calls.call(KVGrpc.getTxnMethod(), entering(), Reply.of(this::placed, this::fail));
+        key = ContenderKeys.contender(name, opened);
+        calls.call(KVGrpc.getTxnMethod(), entering(), InnerCallListener.of(this::placed, this::fail));
     }
 
     private void placed(TxnResponse response) {
@@ -171,7 +171,7 @@ abstract class Contender<R> {
     }
 
     private void verify() {
-        calls.call(KVGrpc.getRangeMethod(), Keys.only(key), ifActive(this::verified, this::giveUp));
+        calls.call(KVGrpc.getRangeMethod(), ContenderKeys.only(key), ifActive(this::verified, this::giveUp));
     }
 
     private void verified(RangeResponse response) {

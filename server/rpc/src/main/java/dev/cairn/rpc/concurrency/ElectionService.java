@@ -45,7 +45,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             return;
         }
         LeaderKey leader = request.getLeader();
-        Reply<TxnResponse> reply = ClientCalls.answering(
+        InnerCallListener<TxnResponse> reply = ClientCalls.answering(
                 call,
                 txn -> ProclaimResponse.newBuilder().setHeader(txn.getHeader()).build());
         transact(
@@ -56,18 +56,20 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> call) {
-        Reply<RangeResponse> reply = ClientCalls.answering(
+        InnerCallListener<RangeResponse> reply = ClientCalls.answering(
                 call,
                 range -> LeaderResponse.newBuilder()
                         .setHeader(range.getHeader())
                         .setKv(range.getKvs(0))
                         .build());
-        Reply<RangeResponse> checked = onlyIf(range -> range.getKvsCount() > 0, EtcdError.ELECTION_NO_LEADER, reply);
-        calls.get().call(KVGrpc.getRangeMethod(), Keys.first(request.getName()), checked);
+        InnerCallListener<RangeResponse> checked =
+                onlyIf(range -> range.getKvsCount() > 0, EtcdError.ELECTION_NO_LEADER, reply);
+        calls.get().call(KVGrpc.getRangeMethod(), ContenderKeys.first(request.getName()), checked);
     }
 
-    private static <R> Reply<R> onlyIf(Predicate<R> condition, EtcdError otherwise, Reply<R> reply) {
-        return Reply.of(
+    private static <R> InnerCallListener<R> onlyIf(
+            Predicate<R> condition, EtcdError otherwise, InnerCallListener<R> reply) {
+        return InnerCallListener.of(
                 response -> {
                     if (condition.test(response)) {
                         reply.complete(response);
@@ -127,7 +129,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /** As in etcd, a leader without a lease gets a new one, even to resign. */
-    private void transact(LeaderKey leader, LongFunction<TxnRequest> request, Reply<TxnResponse> reply) {
+    private void transact(LeaderKey leader, LongFunction<TxnRequest> request, InnerCallListener<TxnResponse> reply) {
         MemberCalls inner = calls.get();
         new Session(inner, leader.getLease())
                 .open(lease -> inner.call(KVGrpc.getTxnMethod(), request.apply(lease), reply), reply::fail);

@@ -12,7 +12,7 @@ import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.rpc.Caller;
 import dev.cairn.transport.calls.MethodTable;
-import dev.cairn.transport.calls.Response;
+import dev.cairn.transport.calls.SentResponse;
 import dev.cairn.transport.inprocess.ClientStream;
 import dev.cairn.transport.inprocess.InProcessPort;
 import io.grpc.Context;
@@ -72,7 +72,7 @@ public final class LocalCalls implements MemberCalls {
     }
 
     @Override
-    public <Q, R> void call(MethodDescriptor<Q, R> method, Q request, Reply<R> reply) {
+    public <Q, R> void call(MethodDescriptor<Q, R> method, Q request, InnerCallListener<R> reply) {
         AtomicReference<R> received = new AtomicReference<>();
         Consumer<Status> onClosed = status -> {
             R response = received.get();
@@ -158,13 +158,13 @@ public final class LocalCalls implements MemberCalls {
         }
 
         @Override
-        public void onResponse(Response<R> response) {
+        public void onResponse(SentResponse<R> response) {
             if (!post(() -> deliver(response))) {
                 response.discard();
             }
         }
 
-        private void deliver(Response<R> response) {
+        private void deliver(SentResponse<R> response) {
             if (ended) {
                 response.discard();
                 return;

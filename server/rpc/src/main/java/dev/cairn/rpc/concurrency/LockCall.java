@@ -20,13 +20,13 @@ final class LockCall extends Contender<LockResponse> {
     /** The index of the holder's range response in both branches of the transaction. */
     private static final int HOLDER = 1;
 
-    LockCall(MemberCalls calls, LockRequest request, Reply<LockResponse> reply) {
+    LockCall(MemberCalls calls, LockRequest request, InnerCallListener<LockResponse> reply) {
         super(calls, request.getName(), request.getLease(), reply);
     }
 
     @Override
     TxnRequest entering() {
-        RangeRequest holder = Keys.first(name);
+        RangeRequest holder = ContenderKeys.first(name);
         return TxnRequest.newBuilder()
                 .addCompare(TxnOps.created(key, 0))
                 .addSuccess(TxnOps.put(key, ByteString.EMPTY, lease))
@@ -51,8 +51,8 @@ final class LockCall extends Contender<LockResponse> {
         // After a failure, the key is deleted when its lease expires.
         calls.call(
                 KVGrpc.getDeleteRangeMethod(),
-                Keys.deletion(key),
-                Reply.of(response -> then.run(), status -> then.run()));
+                ContenderKeys.deletion(key),
+                InnerCallListener.of(response -> then.run(), status -> then.run()));
     }
 
     @Override

@@ -28,11 +28,11 @@ public final class LockService extends LockGrpc.LockImplBase {
     /** Deletes the given key without checking that the caller holds the lock, as in etcd. */
     @Override
     public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> call) {
-        Reply<DeleteRangeResponse> reply = ClientCalls.answering(
+        InnerCallListener<DeleteRangeResponse> reply = ClientCalls.answering(
                 call,
                 deleted -> UnlockResponse.newBuilder()
                         .setHeader(deleted.getHeader())
                         .build());
-        calls.get().call(KVGrpc.getDeleteRangeMethod(), Keys.deletion(request.getKey()), reply);
+        calls.get().call(KVGrpc.getDeleteRangeMethod(), ContenderKeys.deletion(request.getKey()), reply);
     }
 }

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  */
 public interface MemberCalls {
     /** Makes a unary call. It cannot be cancelled, because it may already have been applied. */
-    <Q, R> void call(MethodDescriptor<Q, R> method, Q request, Reply<R> reply);
+    <Q, R> void call(MethodDescriptor<Q, R> method, Q request, InnerCallListener<R> reply);
 
     /** Returns a watch that starts with the first {@link Watch#next}. */
     Watch watch(WatchCreateRequest request, WatchListener listener);

@@ -83,7 +83,10 @@ final class ObserveCall {
     }
 
     private void readLeader() {
-        calls.call(KVGrpc.getRangeMethod(), Keys.first(name), Reply.of(this::onLeaderRead, this::end));
+        calls.call(
+                KVGrpc.getRangeMethod(),
+                ContenderKeys.first(name),
+                InnerCallListener.of(this::onLeaderRead, this::end));
     }
 
     private void onLeaderRead(RangeResponse response) {
@@ -93,7 +96,7 @@ final class ObserveCall {
         permitted = true;
         ResponseHeader header = response.getHeader();
         if (response.getKvsCount() == 0) {
-            RangeRequest all = Keys.contenders(name).build();
+            RangeRequest all = ContenderKeys.contenders(name).build();
             WatchCreateRequest.Builder request =
                     WatchCreateRequest.newBuilder().setKey(all.getKey()).setRangeEnd(all.getRangeEnd());
             watch(request.setStartRevision(header.getRevision()).build(), this::onCandidateEvents);

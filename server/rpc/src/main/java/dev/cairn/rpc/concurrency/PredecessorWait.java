@@ -39,21 +39,24 @@ final class PredecessorWait {
     }
 
     void findPredecessor() {
-        calls.call(KVGrpc.getRangeMethod(), Keys.lastUpTo(name, lastCreateRevision), new Reply<RangeResponse>() {
-            @Override
-            public void complete(RangeResponse response) {
-                if (!cancelled) {
-                    onRange(response);
-                }
-            }
+        calls.call(
+                KVGrpc.getRangeMethod(),
+                ContenderKeys.lastUpTo(name, lastCreateRevision),
+                new InnerCallListener<RangeResponse>() {
+                    @Override
+                    public void complete(RangeResponse response) {
+                        if (!cancelled) {
+                            onRange(response);
+                        }
+                    }
 
-            @Override
-            public void fail(Status status) {
-                if (!cancelled) {
-                    failed.accept(status);
-                }
-            }
-        });
+                    @Override
+                    public void fail(Status status) {
+                        if (!cancelled) {
+                            failed.accept(status);
+                        }
+                    }
+                });
     }
 
     /** Whether there was any key to wait for. */

@@ -41,7 +41,9 @@ final class Session {
         LeaseGrantRequest request =
                 LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build();
         calls.call(
-                LeaseGrpc.getLeaseGrantMethod(), request, Reply.of(granted -> opened.accept(granted.getID()), failed));
+                LeaseGrpc.getLeaseGrantMethod(),
+                request,
+                InnerCallListener.of(granted -> opened.accept(granted.getID()), failed));
     }
 
     /** The call begins to wait, so a granted lease must be kept alive. */

@@ -31,8 +31,8 @@ class ContenderTest {
     private final FakeCalls member = new FakeCalls();
     private final List<String> outcomes = new ArrayList<>();
 
-    private <R> Reply<R> reply() {
-        return new Reply<>() {
+    private <R> InnerCallListener<R> reply() {
+        return new InnerCallListener<>() {
             @Override
             public void complete(R response) {
                 outcomes.add(

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 /** A member whose responses the test provides, one after the other. */
 final class FakeCalls implements MemberCalls {
     /** A call without a response yet. */
-    record Call(String method, Message request, Reply<Message> reply) {
+    record Call(String method, Message request, InnerCallListener<Message> reply) {
         void answer(Message response) {
             reply.complete(response);
         }
@@ -38,9 +38,10 @@ final class FakeCalls implements MemberCalls {
 
     @Override
     @SuppressWarnings("unchecked") // Requests and responses of all methods are messages.
-    public <Q, R> void call(MethodDescriptor<Q, R> method, Q request, Reply<R> reply) {
+    public <Q, R> void call(MethodDescriptor<Q, R> method, Q request, InnerCallListener<R> reply) {
         asked.add(new Call(
-                Objects.requireNonNull(method.getBareMethodName()), (Message) request, (Reply<Message>) reply));
+                Objects.requireNonNull(method.getBareMethodName()), (Message) request, (InnerCallListener<Message>)
+                        reply));
     }
 
     @Override

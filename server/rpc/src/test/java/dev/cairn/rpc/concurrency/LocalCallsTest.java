@@ -175,7 +175,7 @@ class LocalCallsTest {
 
     private void grant(long id) {
         LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).build();
-        calls.call(LeaseGrpc.getLeaseGrantMethod(), request, new Reply<LeaseGrantResponse>() {
+        calls.call(LeaseGrpc.getLeaseGrantMethod(), request, new InnerCallListener<LeaseGrantResponse>() {
             @Override
             public void complete(LeaseGrantResponse response) {
                 events.add("granted " + response.getID() + " to " + WHO.get());

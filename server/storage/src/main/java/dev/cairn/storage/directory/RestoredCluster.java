@@ -5,7 +5,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.dns.Names;
 import dev.cairn.member.api.StartException;
-import dev.cairn.member.membership.Founders;
+import dev.cairn.member.membership.BootstrapMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public record RestoredCluster(MemberIdentity identity, List<Member> members) {
         if (error.isPresent()) {
             throw new StartException(error.get());
         }
-        List<Member> members = Founders.of("initial", named, token);
+        List<Member> members = BootstrapMembers.of("initial", named, token);
         long self = members.stream()
                 .filter(member -> member.name().equals(name))
                 .findFirst()

@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the data directory of a stopped member holds. {@link Examination} creates it. Immutable.
+ * What the data directory of a stopped member holds. {@link DirectoryInspection} creates it. Immutable.
  *
  * @param log null if the log is unreadable or ignored
  * @param content null if the store is unreadable

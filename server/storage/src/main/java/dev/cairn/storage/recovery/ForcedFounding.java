@@ -4,7 +4,7 @@ import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.identity.SupersededHistories;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.snapshot.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ final class ForcedFounding {
         // A directory without IDs gets new ones anyway.
         if (former != null) {
             String ancestor = ancestor(identity.clusterId(), former.ids().founding());
-            new Link(Link.Kind.RESTORED, ancestor, Instant.now(), revision).store(log);
+            new BackupLink(BackupLink.Kind.RESTORED, ancestor, Instant.now(), revision).store(log);
             long id = new SecureRandom().nextLong();
             DirectoryIdFile.refound(log, identity, id);
             LOG.atInfo()
@@ -57,10 +57,10 @@ final class ForcedFounding {
 
     /** The earliest directory of backups that is known, because the last founding may have written none. */
     private String ancestor(long cluster, long founding) throws IOException {
-        Link link = Link.load(log);
+        BackupLink link = BackupLink.load(log);
         if (link != null) {
             return link.directory();
         }
-        return founding == 0 ? Link.directoryOf(cluster) : Link.directoryOf(cluster, founding);
+        return founding == 0 ? BackupLink.directoryOf(cluster) : BackupLink.directoryOf(cluster, founding);
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.storage.directory.Link;
+import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -33,14 +33,16 @@ class ForcedFoundingTest {
     void shouldFoundAnewAndLinkToTheEarliestBackups() throws IOException {
         DirectoryIdFile.refound(log, IDENTITY, 0xf1);
         assertThat(List.of(0L, 0xf1L, force(), force())).doesNotHaveDuplicates();
-        assertThat(Objects.requireNonNull(Link.load(log)).directory()).isEqualTo(Link.directoryOf(0xc1, 0xf1));
+        assertThat(Objects.requireNonNull(BackupLink.load(log)).directory())
+                .isEqualTo(BackupLink.directoryOf(0xc1, 0xf1));
     }
 
     @Test
     void shouldKeepTheLinkOfADirectoryThatWasJustRestored() throws IOException {
-        Link restored = new Link(Link.Kind.RESTORED, Link.directoryOf(0xc1, 0xf1), Instant.EPOCH, 7);
+        BackupLink restored =
+                new BackupLink(BackupLink.Kind.RESTORED, BackupLink.directoryOf(0xc1, 0xf1), Instant.EPOCH, 7);
         restored.store(log);
         assertThat(force()).isZero();
-        assertThat(Link.load(log)).isEqualTo(restored);
+        assertThat(BackupLink.load(log)).isEqualTo(restored);
     }
 }

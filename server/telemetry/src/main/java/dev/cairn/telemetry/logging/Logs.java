@@ -7,8 +7,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 import dev.cairn.config.AuditSettings;
+import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.LogSettings;
-import dev.cairn.config.Notice;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.telemetry.systemd.Journal;
 import java.io.FileDescriptor;
@@ -106,14 +106,14 @@ public final class Logs {
     }
 
     /** Writes a line that was deferred because the log was not configured yet. */
-    public static void write(org.slf4j.Logger logger, Notice notice) {
+    public static void write(org.slf4j.Logger logger, ConfigNotice notice) {
 
         LoggingEventBuilder line = switch (notice.severity()) {
             case INFO -> logger.atInfo();
             case WARN -> logger.atWarn();
             default -> logger.atError().addMarker(FATAL);
         };
-        for (Notice.Field field : notice.fields()) {
+        for (ConfigNotice.Field field : notice.fields()) {
             line = line.addKeyValue(field.key(), field.value());
         }
         line.log(notice.message());

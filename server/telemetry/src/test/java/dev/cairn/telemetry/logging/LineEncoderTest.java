@@ -3,8 +3,8 @@ package dev.cairn.telemetry.logging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.LoggerContext;
+import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.LogSettings;
-import dev.cairn.config.Notice;
 import dev.cairn.threads.OutOfMemory;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -135,7 +135,10 @@ class LineEncoderTest {
     void shouldWriteNoticesWithTheirFields() {
         Logs.write(
                 logger("info", "json"),
-                new Notice(Notice.Severity.FATAL, "discovery failed", List.of(new Notice.Field("error", "x"))));
+                new ConfigNotice(
+                        ConfigNotice.Severity.FATAL,
+                        "discovery failed",
+                        List.of(new ConfigNotice.Field("error", "x"))));
         assertThat(lines().get(0))
                 .startsWith("{\"level\":\"fatal\"")
                 .endsWith("\"msg\":\"discovery failed\",\"error\":\"x\"}");

@@ -43,7 +43,7 @@ public final class Gateway implements HttpHandler {
     private final int messageBytesMax;
     private final FairExecutor decoders;
     private final boolean console;
-    private final MessageReader reader = new MessageReader();
+    private final JsonMessageReader reader = new JsonMessageReader();
 
     /**
      * @param services the services of the client port, including their interceptors

@@ -46,7 +46,7 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     }
 
     private final ConnectionMemory memory;
-    private final MessageReader reader;
+    private final JsonMessageReader reader;
     private final Holding held;
     private final Executor decoder;
     private final Executor eventLoop;
@@ -71,7 +71,7 @@ final class JsonRequests<Q> implements GatewayCall.Requests<Q> {
     private @Nullable CheckedSupplier<Message, JsonFormatException> decoded;
 
     JsonRequests(
-            MessageReader reader, MethodDescriptor<Q, ?> method, HttpConnection connection, FairExecutor decoders) {
+            JsonMessageReader reader, MethodDescriptor<Q, ?> method, HttpConnection connection, FairExecutor decoders) {
         this.memory = connection.memory();
         this.framer = newFramer();
         this.denseText = memory.buffered();

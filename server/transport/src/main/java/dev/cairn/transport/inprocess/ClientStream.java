@@ -1,6 +1,6 @@
 package dev.cairn.transport.inprocess;
 
-import dev.cairn.transport.calls.Response;
+import dev.cairn.transport.calls.SentResponse;
 import io.grpc.Status;
 
 /** The caller's side of a call in the process. Thread-safe; no method blocks. */
@@ -11,7 +11,7 @@ public interface ClientStream<Q> {
     /** Runs on the member's threads, and must not block. */
     interface Listener<R> {
         /** The listener must read or discard the response, also if it comes after {@link #onClose}. */
-        void onResponse(Response<R> response);
+        void onResponse(SentResponse<R> response);
 
         /** Called once. */
         void onClose(Status status);

@@ -2,7 +2,7 @@ package dev.cairn.transport.inprocess;
 
 import dev.cairn.http2.ServedCall;
 import dev.cairn.transport.calls.CallAttributes;
-import dev.cairn.transport.calls.Response;
+import dev.cairn.transport.calls.SentResponse;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Grpc;
@@ -118,7 +118,7 @@ final class InProcessCall<Q, S, R> extends ServedCall<Q, S> implements ClientStr
         if (!expected.getType().serverSendsOneMessage()) {
             eventLoop.execute(() -> countResponse(NO_BYTES));
         }
-        caller.onResponse(new Response<>(getMethodDescriptor(), message, expected));
+        caller.onResponse(new SentResponse<>(getMethodDescriptor(), message, expected));
     }
 
     @Override

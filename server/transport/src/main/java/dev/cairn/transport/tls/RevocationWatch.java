@@ -3,7 +3,7 @@ package dev.cairn.transport.tls;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.crypto.Authorities;
 import dev.cairn.crypto.PemBlock;
-import dev.cairn.crypto.Revocations;
+import dev.cairn.crypto.RevokedSerials;
 import dev.cairn.crypto.tls.Certificates;
 import dev.cairn.crypto.tls.ReloadedFiles;
 import dev.cairn.crypto.tls.TlsException;
@@ -67,7 +67,7 @@ final class RevocationWatch {
         final ChannelHandlerContext tls;
         final X509Certificate[] chain;
         final boolean dialled;
-        Revocations list = Revocations.none();
+        RevokedSerials list = RevokedSerials.none();
         Bundle bundle;
 
         Watched(ChannelHandlerContext tls, X509Certificate[] chain, boolean dialled, Bundle bundle) {
@@ -78,7 +78,7 @@ final class RevocationWatch {
         }
     }
 
-    private final ReloadedFiles<Revocations> lists;
+    private final ReloadedFiles<RevokedSerials> lists;
 
     /** Loaded on its own, so that an unusable key does not delay the removal of a CA. */
     private final ReloadedFiles<Bundle> bundles;
@@ -93,7 +93,7 @@ final class RevocationWatch {
     @GuardedBy("lock")
     private @Nullable Future<?> timer;
 
-    RevocationWatch(ReloadedFiles<Revocations> lists, TlsPath bundle) throws TlsException {
+    RevocationWatch(ReloadedFiles<RevokedSerials> lists, TlsPath bundle) throws TlsException {
         this.lists = lists;
         bundles = new ReloadedFiles<>(List.of(bundle), files -> new Bundle(files.get(bundle)));
         first = bundles.current();
@@ -173,7 +173,7 @@ final class RevocationWatch {
         try {
             // Taken before the files are read, so that no connection is judged by older files than its handshake.
             List<Watched> open = List.copyOf(connections.values());
-            Revocations list = lists.current();
+            RevokedSerials list = lists.current();
             Bundle bundle = bundles.current();
             boolean settled = !bundle.cutOff && bundle.checks == SETTLING_CHECKS;
             bundle.checks = Math.min(bundle.checks + 1, SETTLING_CHECKS);
@@ -188,7 +188,7 @@ final class RevocationWatch {
         }
     }
 
-    private static void closeIfRevoked(Watched connection, Revocations list) {
+    private static void closeIfRevoked(Watched connection, RevokedSerials list) {
         if (connection.list != list) {
             connection.list = list;
             try {

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.crypto.AllowedNames;
 import dev.cairn.crypto.CertificateVerifier;
 import dev.cairn.crypto.ProcessTls;
-import dev.cairn.crypto.Revocations;
+import dev.cairn.crypto.RevokedSerials;
 import dev.cairn.crypto.tls.Certificates;
 import dev.cairn.crypto.tls.ReloadedFiles;
 import dev.cairn.crypto.tls.TlsException;
@@ -68,7 +68,7 @@ public final class ServerTls {
         }
 
         /** Returns the verifier for these revocations. If they are new, all sessions are dropped. */
-        synchronized @Nullable CertificateVerifier verifier(Revocations revoked) {
+        synchronized @Nullable CertificateVerifier verifier(RevokedSerials revoked) {
             CertificateVerifier next = verifier == null ? null : verifier.with(revoked);
             if (next != verifier) {
                 verifier = next;
@@ -77,7 +77,7 @@ public final class ServerTls {
             return next;
         }
 
-        synchronized SSLContext context(Revocations revoked) {
+        synchronized SSLContext context(RevokedSerials revoked) {
             CertificateVerifier current = verifier(revoked);
             if (System.currentTimeMillis() > endMillis) {
                 try {
@@ -107,7 +107,7 @@ public final class ServerTls {
 
     private final TlsSettings settings;
     private final ReloadedFiles<Loaded> loaded;
-    private final ReloadedFiles<Revocations> revocations;
+    private final ReloadedFiles<RevokedSerials> revocations;
 
     /** Null if clients need no certificates. */
     private final @Nullable RevocationWatch watch;
@@ -121,7 +121,7 @@ public final class ServerTls {
         this.revocations = new ReloadedFiles<>(
                 Stream.ofNullable(crl).toList(),
                 files -> crl == null || !settings.clientCertificates()
-                        ? Revocations.none()
+                        ? RevokedSerials.none()
                         : Certificates.revocations(files.get(crl)));
         this.watch = settings.clientCertificates() ? new RevocationWatch(revocations, settings.bundle()) : null;
     }
@@ -143,7 +143,7 @@ public final class ServerTls {
     }
 
     /** The current revocation list; may read its file. */
-    Revocations revocations() {
+    RevokedSerials revocations() {
         return revocations.current();
     }
 

@@ -46,7 +46,7 @@ class GatewayFuzzTest {
             AlarmRequest.getDefaultInstance(),
             AuthRoleGrantPermissionRequest.getDefaultInstance());
 
-    private final MessageReader reader = new MessageReader();
+    private final JsonMessageReader reader = new JsonMessageReader();
 
     private static void fuzz(Seed.Run round) {
         long seed = Seed.choose();

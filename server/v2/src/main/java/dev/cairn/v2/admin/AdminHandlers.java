@@ -10,7 +10,7 @@ import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.transport.http.Router;
-import dev.cairn.v2.Layout;
+import dev.cairn.v2.NodeLayout;
 import dev.cairn.v2.http.KeyOperations;
 import java.time.Clock;
 import java.util.concurrent.Executor;
@@ -18,7 +18,7 @@ import java.util.concurrent.Executor;
 /** The v2 API except for keys. Created by the thread that starts the member, then thread-safe. */
 public final class AdminHandlers {
     /** The prefix of the v3 keys that store v2 nodes. The paths of permissions follow it. */
-    static final ByteString KEY_PREFIX = Layout.file("");
+    static final ByteString KEY_PREFIX = NodeLayout.file("");
 
     /** The sources of the statistics. */
     public record Statistics(String name, AppendTraffic traffic, StoreCounters store) {}

@@ -7,7 +7,7 @@ import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.password.PasswordVerifier;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.access.Credentials;
+import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.api.Completion;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.threads.FairExecutor;
@@ -112,7 +112,7 @@ public final class Requesters {
         }
         CompletableFuture<Requester> found = new CompletableFuture<>();
         access.identify(
-                new Credentials(null, connection.session(), connection.eventLoop()),
+                new CallerIdentity(null, connection.session(), connection.eventLoop()),
                 Completion.of(
                         who -> {
                             boolean known =

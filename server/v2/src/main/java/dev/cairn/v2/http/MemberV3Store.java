@@ -22,9 +22,9 @@ import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.rpc.Outcomes;
+import dev.cairn.rpc.concurrency.InnerCallListener;
 import dev.cairn.rpc.concurrency.MemberCalls;
-import dev.cairn.rpc.concurrency.Reply;
-import dev.cairn.v2.Layout;
+import dev.cairn.v2.NodeLayout;
 import dev.cairn.v2.V3Failure;
 import dev.cairn.v2.V3Store;
 import io.grpc.MethodDescriptor;
@@ -144,7 +144,7 @@ public final class MemberV3Store implements V3Store {
         calls.call(
                 LeaseGrpc.getLeaseRevokeMethod(),
                 LeaseRevokeRequest.newBuilder().setID(lease).build(),
-                new Reply<LeaseRevokeResponse>() {
+                new InnerCallListener<LeaseRevokeResponse>() {
                     @Override
                     public void complete(LeaseRevokeResponse response) {
                         // No caller waits for the result.
@@ -160,7 +160,7 @@ public final class MemberV3Store implements V3Store {
     @Override
     public void swept(String directory, long revision) {
         var keys = new AuditRecord.Keys(
-                "delete", new KeyRange(Layout.directory(directory), Layout.directoryEnd(directory)));
+                "delete", new KeyRange(NodeLayout.directory(directory), NodeLayout.directoryEnd(directory)));
         var action = new AuditRecord.Action(AuditSettings.Kind.WRITE, "DirectoryExpiry", List.of(keys), "", 0);
         audit.add(new AuditRecord(System.currentTimeMillis(), AuditRecord.Client.SERVER, action, "OK", revision, true));
     }
@@ -254,7 +254,7 @@ public final class MemberV3Store implements V3Store {
 
     private <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
         CompletableFuture<R> reply = new CompletableFuture<>();
-        calls.call(method, request, new Reply<R>() {
+        calls.call(method, request, new InnerCallListener<R>() {
             @Override
             public void complete(R response) {
                 reply.complete(response);

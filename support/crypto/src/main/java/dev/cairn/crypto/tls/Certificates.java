@@ -3,7 +3,7 @@ package dev.cairn.crypto.tls;
 import dev.cairn.crypto.Authorities;
 import dev.cairn.crypto.ParsedCertificate;
 import dev.cairn.crypto.PemBlock;
-import dev.cairn.crypto.Revocations;
+import dev.cairn.crypto.RevokedSerials;
 import java.io.ByteArrayInputStream;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
@@ -96,9 +96,9 @@ public final class Certificates {
         return certificates;
     }
 
-    public static Revocations revocations(TlsFile file) throws TlsException {
+    public static RevokedSerials revocations(TlsFile file) throws TlsException {
         try {
-            return Revocations.in(file.content());
+            return RevokedSerials.in(file.content());
         } catch (CertificateException | PemBlock.MalformedPemException e) {
             throw file.bad("invalid revocation list (" + e.getMessage() + ")", e);
         }

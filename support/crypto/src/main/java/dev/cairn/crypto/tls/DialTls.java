@@ -4,7 +4,7 @@ import dev.cairn.crypto.AllowedNames;
 import dev.cairn.crypto.Authorities;
 import dev.cairn.crypto.CertificateVerifier;
 import dev.cairn.crypto.ProcessTls;
-import dev.cairn.crypto.Revocations;
+import dev.cairn.crypto.RevokedSerials;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
@@ -32,7 +32,7 @@ public final class DialTls {
         private @Nullable Authorities defaultAuthorities = Authorities.ofSystem();
         private boolean verifies = true;
         private AllowedNames allowed = AllowedNames.ANY;
-        private Supplier<Revocations> revocations = Revocations::none;
+        private Supplier<RevokedSerials> revocations = RevokedSerials::none;
         private boolean refusesCommonName;
         private Consumer<SSLEngine> httpLimits = engine -> {};
 
@@ -70,7 +70,7 @@ public final class DialTls {
         }
 
         /** Sets the revoked certificates, which are asked for during each handshake. */
-        public Builder revocations(Supplier<Revocations> current) {
+        public Builder revocations(Supplier<RevokedSerials> current) {
             revocations = current;
             return this;
         }
@@ -118,7 +118,7 @@ public final class DialTls {
     private final @Nullable Authorities defaultAuthorities;
     private final boolean verifies;
     private final AllowedNames allowed;
-    private final Supplier<Revocations> revocations;
+    private final Supplier<RevokedSerials> revocations;
     private final boolean refusesCommonName;
     private final Consumer<SSLEngine> httpLimits;
     private final ReloadedFiles<Loaded> loaded;

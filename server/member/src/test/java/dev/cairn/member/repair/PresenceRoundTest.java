@@ -1,0 +1,187 @@
+package dev.cairn.member.repair;
+
+import static dev.cairn.member.repair.FakeCluster.urls;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.PresenceRound.Outcome;
+import dev.cairn.member.repair.PresenceRound.Verdict;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Member 1 surveys its peers. Each answer passes through its wire format. */
+class PresenceRoundTest {
+    private static final long OTHER_CLUSTER = 99;
+
+    private final Map<String, Presence> answers = new HashMap<>();
+
+    private static FoundingPlan plan(long member, long size, String... more) throws StartException {
+        List<String> flags = new ArrayList<>(List.of(
+                "--name=m" + member,
+                "--initial-advertise-peer-urls=" + urls(member).get(0),
+                LongStream.rangeClosed(1, size)
+                        .mapToObj(i -> "m" + i + "=" + urls(i).get(0))
+                        .collect(Collectors.joining(",", "--initial-cluster=", ""))));
+        flags.addAll(List.of(more));
+        return FoundingPlan.of(FakeCluster.config(flags.toArray(String[]::new)));
+    }
+
+    private void answer(long at, Presence presence) throws IOException {
+        answers.put(urls(at).get(0), RepairFormat.presence(RepairFormat.encode(presence)));
+    }
+
+    private void runs(long at, long clusterId, List<Member> members, String directoryIds, boolean hasLeader)
+            throws IOException {
+        answer(at, new Presence(Presence.Kind.RUNS, urls(at), clusterId, members, directoryIds, hasLeader));
+    }
+
+    private static Member member(long id) {
+        return new Member(id, urls(id), false, "m" + id, List.of("http://127.0.0.1:2379"));
+    }
+
+    private Outcome survey(FoundingPlan plan) {
+        return Objects.requireNonNull(
+                new PresenceRound(plan, (url, reply) -> reply.accept(answers.get(url))).advance());
+    }
+
+    private void assertWaits(FoundingPlan plan, Obstacle obstacle) {
+        Outcome outcome = survey(plan);
+        assertThat(outcome.verdict()).isEqualTo(Verdict.WAIT);
+        assertThat(outcome.refusal().obstacle()).isEqualTo(obstacle);
+    }
+
+    @Test
+    void shouldFoundOnlyWhenEveryListedPeerIsEmptyAndHasThePlan() throws Exception {
+        FoundingPlan plan = plan(1, 3);
+        answer(2, Presence.empty(plan(2, 3)));
+        assertWaits(plan, Obstacle.PEER_IS_SILENT);
+        answer(3, Presence.empty(plan(2, 3)));
+        assertWaits(plan, Obstacle.ANSWERED_BY_OTHER);
+        answer(3, Presence.stopped(urls(3), List.of(), ""));
+        assertWaits(plan, Obstacle.PEER_HAS_DATA);
+        answer(3, Presence.empty(plan(3, 3, "--initial-cluster-state=existing")));
+        assertWaits(plan, Obstacle.PEER_FOUNDS_NO_CLUSTER);
+        answer(3, Presence.empty(plan(3, 3, "--initial-cluster-token=other")));
+        assertWaits(plan, Obstacle.LISTS_DIFFER);
+
+        answer(3, Presence.empty(plan(3, 3)));
+        assertWaits(plan.allowing(false), Obstacle.FOUNDS_NO_CLUSTER);
+        assertWaits(plan(1, 5), Obstacle.LISTS_DIFFER);
+        assertThat(survey(plan))
+                .isEqualTo(new Outcome(
+                        Verdict.FOUND,
+                        new MemberIdentity(plan.clusterId(), plan.self().id()),
+                        plan.members(),
+                        Refusal.NONE,
+                        false));
+    }
+
+    @Test
+    void shouldAskThePeersOfAnEarlierListUnlessTheNewOneIsTheirMajority() throws Exception {
+        FoundingPlan shrunk = plan(1, 1).after(plan(1, 3).members());
+        answer(2, Presence.empty(plan(2, 3)));
+        assertWaits(shrunk, Obstacle.WITNESS_IS_SILENT);
+        runs(3, FakeCluster.ID, List.of(member(3)), "", true);
+        assertThat(survey(shrunk).verdict()).isEqualTo(Verdict.ASK);
+
+        answer(3, Presence.empty(plan(3, 3)));
+        assertThat(survey(shrunk).members()).containsExactly(shrunk.self());
+        assertThat(survey(plan(1, 3).after(plan(1, 5).members())).verdict()).isEqualTo(Verdict.FOUND);
+    }
+
+    @Test
+    void shouldAskOnlyTheOneClusterThatHasALeader() throws Exception {
+        runs(2, FakeCluster.ID, List.of(member(2)), "", false);
+        assertWaits(plan(1, 3), Obstacle.CLUSTER_WITHOUT_LEADER);
+        runs(3, OTHER_CLUSTER, List.of(member(3)), "", false);
+        assertWaits(plan(1, 3), Obstacle.SEVERAL_CLUSTERS);
+
+        runs(2, FakeCluster.ID, List.of(member(2)), "", true);
+        Outcome outcome = survey(plan(1, 3));
+        assertThat(outcome.verdict()).isEqualTo(Verdict.ASK);
+        assertThat(outcome.identity()).isEqualTo(new MemberIdentity(FakeCluster.ID, 0));
+
+        runs(3, OTHER_CLUSTER, List.of(member(3)), "", true);
+        assertWaits(plan(1, 3), Obstacle.SEVERAL_CLUSTERS);
+    }
+
+    @Test
+    void shouldIgnoreAClusterToWhichAStaleNameLeads() throws Exception {
+        answer(2, new Presence(Presence.Kind.RUNS, urls(9), OTHER_CLUSTER, List.of(member(9)), "", true));
+
+        assertWaits(plan(1, 2), Obstacle.ANSWERED_BY_OTHER);
+    }
+
+    @Test
+    void shouldFoundLateBesidePeersThatReportNoMembersAndHaveNotMetIt() throws Exception {
+        FoundingPlan plan = plan(1, 3);
+        String hasMet = "2=b," + Long.toHexString(plan.self().id()) + "=a";
+        runs(3, plan.clusterId(), plan.members(), "3=c", false);
+
+        runs(2, plan.clusterId(), List.of(), "2=b", false);
+        assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        runs(2, plan.clusterId(), List.of(), hasMet, false);
+        assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
+
+        answer(2, Presence.stopped(urls(2), List.of(), "2=b"));
+        assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        Member ranEtcd = plan.self().withAttributes("m1", member(1).clientUrls());
+        answer(2, Presence.stopped(urls(2), List.of(ranEtcd), "2=b"));
+        assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
+        for (String ids : List.of(hasMet, "")) {
+            answer(2, Presence.stopped(urls(2), List.of(), ids));
+            assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
+        }
+    }
+
+    @Test
+    void shouldFoundLateOnlyIfNoPeerCanHaveCountedItsVote() throws Exception {
+        FoundingPlan plan = plan(1, 3);
+        runs(2, plan.clusterId(), plan.members(), "2=b", false);
+        assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
+
+        runs(
+                3,
+                plan.clusterId(),
+                plan.members(),
+                "3=c," + Long.toHexString(plan.self().id()) + "=a",
+                false);
+        assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
+
+        runs(3, plan.clusterId(), plan.members(), "3=c", false);
+        assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        assertThat(survey(plan).peerRuns()).isTrue();
+        assertThat(survey(plan.allowing(false)).verdict()).isEqualTo(Verdict.ENTER);
+    }
+
+    @Test
+    void shouldHearAlsoTheUnlistedMembersBeforeItTakesAnAddedId() throws Exception {
+        List<Member> members = List.of(new Member(1, urls(1), false, "", List.of()), member(2), member(4));
+        runs(2, FakeCluster.ID, members, "", true);
+        assertThat(survey(plan(1, 2)).verdict()).isEqualTo(Verdict.ASK);
+
+        runs(4, FakeCluster.ID, List.of(member(1), member(2), member(4)), "", true);
+        assertThat(survey(plan(1, 2)).verdict()).isEqualTo(Verdict.ASK);
+
+        runs(4, FakeCluster.ID, members, "", true);
+        assertThat(survey(plan(1, 2)).verdict()).isEqualTo(Verdict.ENTER);
+        assertThat(survey(plan(1, 2)).identity()).isEqualTo(new MemberIdentity(FakeCluster.ID, 1));
+    }
+
+    @Test
+    void shouldRefuseAListThatDoesNotNameTheMemberAsItAdvertisesItself() {
+        assertThatThrownBy(() -> plan(4, 3)).hasMessageContaining("couldn't find local name \"m4\"");
+        assertThatThrownBy(() -> plan(1, 3, "--initial-advertise-peer-urls=http://localhost:1"))
+                .hasMessageContaining("needs the same text");
+    }
+}

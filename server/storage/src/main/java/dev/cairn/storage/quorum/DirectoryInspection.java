@@ -1,0 +1,237 @@
+package dev.cairn.storage.quorum;
+
+import com.google.protobuf.ByteString;
+import dev.cairn.bbolt.BoltFile;
+import dev.cairn.gotext.GoErrors;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.apply.Alarms;
+import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.Tables;
+import dev.cairn.mvcc.inspection.StoreInspection;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.etcdserverpb.AlarmType;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
+import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.check.DatabaseCheck;
+import dev.cairn.storage.check.Findings;
+import dev.cairn.storage.check.MemberCheck;
+import dev.cairn.storage.directory.EtcdDirectory;
+import dev.cairn.storage.directory.LogTail;
+import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.install.DatabaseTables;
+import dev.cairn.storage.quorum.Survivor.Content;
+import dev.cairn.storage.quorum.Survivor.Log;
+import dev.cairn.storage.quorum.Survivor.Position;
+import dev.cairn.storage.snapshot.WorkProgress;
+import dev.cairn.wal.EntrySink;
+import dev.cairn.wal.SnapStore;
+import dev.cairn.wal.WalContents;
+import dev.cairn.wal.WalReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads all that a recovery would use of a data directory: every record of the store, and the log from its newest
+ * snapshot on. Damage in other files does not matter. Used once, by one thread. Holds the entries that the store lacks
+ * in memory, as a start does, and the keys of a database of etcd.
+ */
+public final class DirectoryInspection {
+    private final StoppedMember member;
+    private final WorkProgress progress;
+    private final List<String> problems = new ArrayList<>();
+
+    private DirectoryInspection(StoppedMember member, WorkProgress progress) {
+        this.member = member;
+        this.progress = progress;
+    }
+
+    /** @param withoutLog whether to ignore the entries of the log */
+    public static Survivor of(Path dataDir, StoppedMember member, boolean withoutLog, WorkProgress progress)
+            throws IOException, StartException {
+        return new DirectoryInspection(member, progress).run(dataDir, withoutLog);
+    }
+
+    private Survivor run(Path dataDir, boolean withoutLog) throws IOException, StartException {
+        Content content = content();
+        Log log = null;
+        // A recovery replaces the log even if it ignores it.
+        Optional<String> foreign = content == null ? Optional.empty() : member.foreignLog();
+        if (foreign.isPresent()) {
+            problems.add(foreign.get());
+        } else if (!withoutLog) {
+            SnapshotMetadata start = start();
+            if (start != null && content != null && content.applied().index() < start.index()) {
+                // The member ended while it replaced its store by a snapshot from the leader.
+                content = database(new SnapStore(member.snap()).databaseFile(start.index()));
+            }
+            log = start == null ? null : log(start, content);
+            if (log != null && content != null && !member.hasStore()) {
+                content = withLoggedMembers(content);
+            }
+        }
+        return new Survivor(dataDir, log, content, List.copyOf(problems));
+    }
+
+    private @Nullable Content content() throws IOException, StartException {
+        if (!member.hasStore()) {
+            Optional<Path> database = member.database();
+            if (database.isEmpty()) {
+                problems.add("there is no store in " + member.lmdb() + ", and no database of etcd in " + member.snap());
+                return null;
+            }
+            return database(database.get());
+        }
+        FirstProblem findings = new FirstProblem();
+        StoreInspection.Result sound = MemberCheck.store(member, findings);
+        if (sound == null || findings.found) {
+            return null;
+        }
+        try (MvccStore store = member.openStore()) {
+            return content(sound.applied(), sound.revision(), sound.keys(), store, null);
+        }
+    }
+
+    private @Nullable Content database(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            problems.add("the store is older than the log, and " + file + " is missing");
+            return null;
+        }
+        FirstProblem findings = new FirstProblem();
+        Optional<AppliedState> applied = DatabaseCheck.run(file, findings);
+        if (applied.isEmpty() || findings.found) {
+            return null;
+        }
+        try (BoltFile database = BoltFile.open(file)) {
+            DatabaseTables tables = new DatabaseTables(database);
+            DatabaseTables.Keys keys = tables.countKeys();
+            return content(applied.get(), keys.revision(), keys.count(), tables, file);
+        }
+    }
+
+    private static Content content(
+            AppliedState applied, long revision, long keys, Tables tables, @Nullable Path database) {
+        return new Content(
+                new Position(applied.term(), applied.index()),
+                revision,
+                keys,
+                new Cluster(new MemberIdentity(0, 0), tables).view().members(),
+                new Alarms(tables).list(AlarmType.NONE),
+                database);
+    }
+
+    /** The buckets of etcd may list former members, and outdated roles and URLs. */
+    private Content withLoggedMembers(Content stored) {
+        try {
+            List<Member> members = EtcdDirectory.read(member.wal(), member.snap())
+                    .membership()
+                    .cluster()
+                    .members();
+            return new Content(
+                    stored.applied(), stored.revision(), stored.keys(), members, stored.alarms(), stored.database());
+        } catch (IOException | StartException e) {
+            // A recovery replaces the members, so it must also work on a directory that cannot be taken over.
+            return stored;
+        }
+    }
+
+    private @Nullable SnapshotMetadata start() {
+        if (!Files.isDirectory(member.wal())) {
+            logProblem("there is no log in " + member.wal() + "; if the member has --wal-dir, give it here too");
+            return null;
+        }
+        try {
+            return WalReader.newestSnapshot(member.wal()).orElse(SnapshotMetadata.EMPTY);
+        } catch (IOException e) {
+            logProblem(GoErrors.text(e));
+            return null;
+        }
+    }
+
+    /** Reads the log also if the store is damaged, because its end tells what is lost with the directory. */
+    private @Nullable Log log(SnapshotMetadata start, @Nullable Content content) throws IOException {
+        long applied = content == null ? Long.MAX_VALUE : content.applied().index();
+        LogTail tail = new LogTail(start, new AppliedState(applied, 0, ByteString.EMPTY));
+        EntryDigests entries = new EntryDigests(start.index());
+        WalContents log;
+        try (WalReader reader = WalReader.open(member.wal(), start.index(), start.term())) {
+            log = reader.read(both(tail, entries));
+        } catch (IOException e) {
+            logProblem(GoErrors.text(e));
+            return null;
+        }
+        Position last = new Position(tail.before().term(), tail.before().index());
+        if (content != null && !last.equals(content.applied())) {
+            logProblem("the store ends at " + content.applied() + ", but the log in " + member.wal()
+                    + " does not have that entry");
+            return null;
+        }
+        List<Entry> unapplied = tail.unappliedEntries();
+        long term = unapplied.isEmpty()
+                ? last.term()
+                : unapplied.get(unapplied.size() - 1).term();
+        MemberIdentity identity =
+                new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
+        return new Log(
+                identity,
+                new Position(term, log.lastIndex()),
+                Math.max(log.hardState().commit(), content == null ? 0 : applied),
+                unapplied.stream().anyMatch(entry -> entry.type() != EntryType.NORMAL),
+                entries,
+                DirectoryIdFile.read(member.wal(), identity));
+    }
+
+    private static EntrySink both(EntrySink first, EntrySink second) {
+        return new EntrySink() {
+            @Override
+            public void entry(Entry entry) {
+                first.entry(entry);
+                second.entry(entry);
+            }
+
+            @Override
+            public void restart() {
+                first.restart();
+                second.restart();
+            }
+        };
+    }
+
+    private void logProblem(String what) {
+        boolean storeIsSound = problems.isEmpty();
+        problems.add(what);
+        if (storeIsSound) {
+            problems.add("the store is sound; --without-log uses it alone, and loses the entries after it");
+        }
+    }
+
+    /** Keeps the first problem of a check. {@code etcdutl check} lists them all. */
+    private final class FirstProblem implements Findings {
+        boolean found;
+
+        @Override
+        public void problem(String what) {
+            if (!found) {
+                found = true;
+                problems.add(what);
+            }
+        }
+
+        @Override
+        public void fact(String what) {}
+
+        @Override
+        public void at(String step, long done, long all) {
+            progress.at(step, done, all);
+        }
+    }
+}
