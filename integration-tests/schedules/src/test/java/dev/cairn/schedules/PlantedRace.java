@@ -18,7 +18,6 @@ enum PlantedRace {
     /** Completeness is judged by a revision that was read before the lock was taken. */
     STRANDED_EVENT(
             Scenario.WATCH,
-            797,
             "events of watcher",
             new Edit(
                     "watch/src/main/java/dev/cairn/watch/Backlog.java",
@@ -29,7 +28,6 @@ enum PlantedRace {
     /** A reader misses changes that are flushed and dropped between its two steps. */
     TRANSACTION_BEFORE_OVERLAY(
             Scenario.STORE,
-            883,
             "one revision",
             new Edit(
                     Sources.STORE + "view/StoreState.java",
@@ -39,7 +37,6 @@ enum PlantedRace {
     /** The apply loop waits for the flusher's lock with an open view, and the holder of that lock waits for readers. */
     VIEW_ACROSS_FLUSH(
             Scenario.DEFRAGMENT,
-            16,
             "no end",
             new Edit(
                     Sources.STORE + "write/WriteScope.java",
@@ -52,13 +49,11 @@ enum PlantedRace {
     /** A response that is dropped during a read takes its missing copies for damage. */
     COPIES_DROPPED_DURING_READ(
             Scenario.RESPONSE,
-            321,
             "is missing",
             new Edit(Sources.STORE + "range/DeferredKeyValues.java", "checkPin();\n        throw", "throw")),
     /** A write whose patience has ended starts a batch although another batch has just taken it. */
     WRITE_IN_TWO_BATCHES(
             Scenario.V2_WRITES,
-            1,
             "committed writes",
             new Edit(
                     "server/v2/src/main/java/dev/cairn/v2/WriteQueues.java",
@@ -68,19 +63,16 @@ enum PlantedRace {
     /** The thread that runs the Raft loop misses input that arrives during its turn. */
     INPUT_LEFT_BEHIND(
             Scenario.LOOPS,
-            27,
             "answers",
             new Edit(Sources.MEMBER + "thread/SharedDuty.java", "return worked || requested;", "return worked;")),
     /** A thread goes to sleep without a last look for work. */
     LOST_WAKE_UP(
             Scenario.LOOPS,
-            509,
             "answers",
             new Edit(
                     Sources.MEMBER + "thread/DutyThread.java", "if (round() == 0 && !stopping) {", "if (!stopping) {")),
     PROPOSAL_AFTER_STOP(
             Scenario.STOP,
-            58,
             "answers",
             new Edit(Sources.MEMBER + "loop/Proposals.java", "} else if (stopped) {", "} else if (wasStopped) {"),
             new Edit(
@@ -90,7 +82,6 @@ enum PlantedRace {
     /** Renewals can find a lease before it has its expiry. */
     LEASE_WITHOUT_EXPIRY(
             Scenario.LEASES,
-            31,
             "has expired",
             new Edit(
                     "lease/src/main/java/dev/cairn/lease/Lessor.java",
@@ -99,7 +90,6 @@ enum PlantedRace {
     /** The writer accepts new work only after it has looked at the queue. */
     RECORD_LEFT_BEHIND(
             Scenario.AUDIT,
-            48,
             "responses",
             new Edit("server/admin/src/main/java/dev/cairn/admin/audit/AuditLog.java", "scheduled.set(false);", ""),
             new Edit(
@@ -109,7 +99,6 @@ enum PlantedRace {
     /** The uploads ask whether the filler is idle only after their listing, which may lack what it has written. */
     GAP_FILLED_TWICE(
             Scenario.BACKUP_GAP,
-            1,
             "segments in the bucket",
             new Edit(
                     "server/backup/src/main/java/dev/cairn/backup/schedule/Uploads.java",
@@ -119,7 +108,6 @@ enum PlantedRace {
     /** A connection that was at its share is not made ready when one of its reads ends. */
     LANE_LEFT_BEHIND(
             Scenario.READS,
-            1,
             "reads that ran",
             new Edit(
                     Sources.MEMBER + "thread/FairReads.java",
@@ -132,7 +120,6 @@ enum PlantedRace {
     /** A ticket that was cancelled just before it joined the queue is granted, and nobody releases it. */
     QUEUED_AFTER_CANCEL(
             Scenario.WAITING_READS,
-            1,
             "reads that ended|bytes in the account",
             new Edit(
                     "support/runtime/src/main/java/dev/cairn/memory/MemoryQueue.java",
@@ -141,7 +128,6 @@ enum PlantedRace {
     /** Only the pool looks whether a task is cancelled, and the event loop does not look again. */
     CONTINUED_AFTER_CANCEL(
             Scenario.OFFLOAD,
-            1,
             "calls that ended",
             new Edit(
                     "server/http2/src/main/java/dev/cairn/http2/OffloadedTask.java",
@@ -150,7 +136,6 @@ enum PlantedRace {
     /** A request that another event loop has granted continues although it was cancelled in between. */
     GRANTED_AFTER_CANCEL(
             Scenario.ADMISSION,
-            1,
             "requests that ended",
             new Edit(
                     "server/http2/src/main/java/dev/cairn/http2/RequestReservation.java",
@@ -159,13 +144,11 @@ enum PlantedRace {
     /** A read that is cancelled just after it has begun to wait keeps its ticket. */
     READ_AFTER_CANCEL(
             Scenario.PROXY_READS,
-            1,
             "reads that ended|bytes in the account",
             new Edit("server/proxy/src/main/java/dev/cairn/proxy/rpc/ArrivingResponse.java", "awaited.cancel();", "")),
     /** A request sees a renewal of its lease in flight, which ends before the request joins those that wait. */
     FORGOTTEN_RENEWAL(
             Scenario.PROXY_RENEWALS,
-            81,
             "requests with one outcome",
             new Edit(
                     "server/proxy/src/main/java/dev/cairn/proxy/rpc/Renewals.java",
@@ -175,7 +158,6 @@ enum PlantedRace {
     /** A request looks whether it is the first of its stream before it joins the queue, which may empty meanwhile. */
     STRANDED_RENEWAL(
             Scenario.FORWARDED_RENEWALS,
-            1,
             "responses and status",
             new Edit(
                     "server/rpc/src/main/java/dev/cairn/rpc/KeepAliveCall.java",
@@ -184,7 +166,6 @@ enum PlantedRace {
     /** A call looks whether the port is closed before the port knows of the call. */
     CALL_AFTER_CLOSE(
             Scenario.IN_PROCESS,
-            1,
             "ended calls",
             new Edit(
                     Sources.IN_PROCESS + "InProcessPort.java",
@@ -195,7 +176,6 @@ enum PlantedRace {
      */
     LOCK_DURING_CLOSE(
             Scenario.CLIENT,
-            245,
             "keys left|held after the TTL",
             new Edit(Sources.CLIENT + "Connection.java", "thread.execute(() -> closed = true);", ""),
             new Edit(
@@ -203,7 +183,6 @@ enum PlantedRace {
     /** A caller looks whether the client thread runs before it queues its task. */
     TASK_AFTER_STOP(
             Scenario.CLIENT,
-            1,
             "on Fray",
             new Edit(
                     Sources.CLIENT + "ClientThread.java",
@@ -213,7 +192,6 @@ enum PlantedRace {
     /** A key is written with a new lease, while its close waits only for the revocation of the former one. */
     WRITE_AFTER_CLOSE(
             Scenario.KEPT_KEY,
-            1,
             "after the close",
             new Edit(
                     Sources.CLIENT + "Keeper.java",
@@ -223,7 +201,6 @@ enum PlantedRace {
     /** A caller looks whether its client is closed before it queues its task, and the task does not look again. */
     OPENED_IN_CLOSED_SCOPE(
             Scenario.DERIVED_CLIENT,
-            1,
             "closed client's work|keys left|on Fray",
             new Edit(Sources.CLIENT + "Connection.java", "closed || scope.isClosed()", "closed"),
             new Edit(
@@ -234,7 +211,6 @@ enum PlantedRace {
     /** A caller ends its renewal itself, while the response ends it too. */
     RENEWAL_ENDED_TWICE(
             Scenario.SHARED_STREAMS,
-            1,
             "ends of a call",
             new Edit(
                     Sources.REMOTE + "RenewalStreams.java",
@@ -244,7 +220,6 @@ enum PlantedRace {
     /** A caller takes a watcher that has yet to join its stream for one that has left it. */
     CANCEL_BEFORE_JOIN(
             Scenario.SHARED_STREAMS,
-            1,
             "ends of a call",
             new Edit(
                     Sources.REMOTE + "RemoteWatcher.java",
@@ -264,17 +239,13 @@ enum PlantedRace {
 
     final Scenario scenario;
 
-    /** The search begins here. A change of the product may move the finding to a later seed. */
-    final long knownSeed;
-
     /** A regular expression for a part of the finding's text. */
     final String symptom;
 
     private final List<Edit> edits;
 
-    PlantedRace(Scenario scenario, long knownSeed, String symptom, Edit... edits) {
+    PlantedRace(Scenario scenario, String symptom, Edit... edits) {
         this.scenario = scenario;
-        this.knownSeed = knownSeed;
         this.symptom = symptom;
         this.edits = List.of(edits);
     }

@@ -56,13 +56,14 @@ class SchedulesTest {
         System.out.print(ending.errors());
     }
 
+    /** The search begins at any seed, as that for unknown races does. */
     @ParameterizedTest
     @MethodSource("races")
     @Tag("long")
     @Tag("harnesses")
     void shouldFindThePlantedRace(PlantedRace race, @TempDir Path directory) throws Exception {
         race.compileTo(directory);
-        FrayJdk.Ending ending = jdk().explore(race.scenario, race.knownSeed, -1, SEARCH_SECONDS_MAX, directory);
+        FrayJdk.Ending ending = jdk().explore(race.scenario, Seed.choose(), -1, SEARCH_SECONDS_MAX, directory);
         assertThat(ending.status()).as(ending.errors()).isEqualTo(Explorer.FOUND);
         assertThat(ending.errors()).containsPattern(race.symptom);
         ending.errors()
