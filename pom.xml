@@ -639,7 +639,7 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -XepDisableAllWarnings -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -XepDisableAllWarnings -Xep:BadComparable:ERROR -Xep:DefaultCharset:ERROR -Xep:DoubleCheckedLocking:ERROR -Xep:EqualsIncompatibleType:ERROR -Xep:FallThrough:ERROR -Xep:Finally:ERROR -Xep:FloatingPointLiteralPrecision:ERROR -Xep:MissingCasesInEnumSwitch:ERROR -Xep:ModifiedButNotUsed:ERROR -Xep:ModifySourceCollectionInStream:ERROR -Xep:OptionalNotPresent:ERROR -Xep:OrphanedFormatString:ERROR -Xep:StringCaseLocaleUsage:ERROR -Xep:SynchronizeOnNonFinalField:ERROR -Xep:ThreadLocalUsage:ERROR -Xep:UnsynchronizedOverridesSynchronized:ERROR -Xep:UnusedMethod:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
                 </compilerArgs>
                 <annotationProcessorPaths>
                   <path>
