@@ -17,7 +17,6 @@ import java.util.List;
 final class PackedEntries {
     static final int CHUNK_BYTES = 64 << 10;
 
-    private static final int SPARE_SHARE = 3;
     private static final int SLOTS_MIN = 16;
     private static final EntryType[] TYPES = EntryType.values();
 

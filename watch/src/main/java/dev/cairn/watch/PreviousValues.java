@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * stream's executor.
  *
  * <p>The value is looked up when the first such watcher's response is built, not when the event happens. So the apply
- * loop does not pay for it, and a value that was compacted in the meantime is omitted, as in etcd. The newest encodings
- * stay with their events for further watchers, within {@code previousBytesKept}. The part of a response beyond
- * {@code responsePreviousBytesKept} is looked up again when it is sent, and is found until its record is removed.
+ * loop does not pay for it, and a value that was compacted in the meantime is omitted, as in etcd. Further watchers
+ * share an encoding while a response holds it, or while it is among the newest {@code previousBytesKept}. The part of a
+ * response beyond {@code responsePreviousBytesKept} is looked up again when it is sent, and is found until its record
+ * is removed.
  */
 final class PreviousValues {
     private final RevisionLog log;
@@ -23,7 +24,7 @@ final class PreviousValues {
     private final Object lock = new Object();
 
     @GuardedBy("lock")
-    private final ArrayDeque<SharedEvent> kept = new ArrayDeque<>();
+    private final ArrayDeque<ResponsePart> kept = new ArrayDeque<>();
 
     @GuardedBy("lock")
     private long keptBytes;
@@ -43,9 +44,7 @@ final class PreviousValues {
         if (keyValue == null) {
             return shared.part();
         }
-        ResponsePart encoded = ResponsePart.of(shared.encode(keyValue));
-        keep(shared, encoded);
-        return encoded;
+        return share(shared, ResponsePart.of(shared.encode(keyValue)));
     }
 
     /**
@@ -87,20 +86,20 @@ final class PreviousValues {
         return event.revision().main() - 1 < compacted ? null : event.previous();
     }
 
-    private void keep(SharedEvent shared, ResponsePart encoded) {
+    /** Returns the encoding that all watchers use, which another thread may have made first. */
+    private ResponsePart share(SharedEvent shared, ResponsePart encoded) {
         synchronized (lock) {
-            if (shared.withPrevious() != null) {
-                return;
+            ResponsePart known = shared.withPrevious();
+            if (known != null) {
+                return known;
             }
-            shared.keepWithPrevious(encoded);
-            kept.addLast(shared);
+            shared.shareWithPrevious(encoded);
+            kept.addLast(encoded);
             keptBytes += encoded.size();
             while (keptBytes > limits.previousBytesKept()) {
-                SharedEvent oldest = kept.removeFirst();
-                ResponsePart dropped = oldest.withPrevious();
-                oldest.keepWithPrevious(null);
-                keptBytes -= dropped == null ? 0 : dropped.size();
+                keptBytes -= kept.removeFirst().size();
             }
+            return encoded;
         }
     }
 }

@@ -7,6 +7,7 @@ import dev.cairn.mvcc.Event;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.proto.mvccpb.Event.EventType;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +31,8 @@ final class SharedEvent {
 
     private volatile @Nullable ResponsePart part;
 
-    /** The encoding with the previous value, for as long as {@link PreviousValues} keeps it. */
-    private volatile @Nullable ResponsePart withPrevious;
+    /** The encoding with the previous value, for as long as {@link PreviousValues} or a response holds it. */
+    private volatile @Nullable WeakReference<ResponsePart> withPrevious;
 
     SharedEvent(Event event) {
         this.event = event;
@@ -80,11 +81,12 @@ final class SharedEvent {
 
     @Nullable
     ResponsePart withPrevious() {
-        return withPrevious;
+        WeakReference<ResponsePart> known = withPrevious;
+        return known == null ? null : known.get();
     }
 
-    void keepWithPrevious(@Nullable ResponsePart encoded) {
-        withPrevious = encoded;
+    void shareWithPrevious(ResponsePart encoded) {
+        withPrevious = new WeakReference<>(encoded);
     }
 
     private int type() {

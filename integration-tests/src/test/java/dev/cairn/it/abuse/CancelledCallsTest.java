@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 @EnabledOnOs(OS.LINUX)
+@SuppressWarnings("NullAway.Init") // Each test starts the server first.
 class CancelledCallsTest {
     private static final int CALLS = 100;
     private static final int LONG_BYTES = 1_000_000;

@@ -14,14 +14,22 @@ import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
+import dev.cairn.proto.v3electionpb.ElectionGrpc;
+import dev.cairn.proto.v3electionpb.LeaderRequest;
+import dev.cairn.proto.v3electionpb.LeaderResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.io.BufferedReader;
+import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -41,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class ResponseBurstsTest {
     private static final int CALLS = 250;
+    private static final int WATCHERS = 60;
     private static final int VALUE_BYTES = 1_000_000;
     private static final ByteString VALUE = ByteString.copyFromUtf8("v".repeat(VALUE_BYTES));
 
@@ -97,6 +106,43 @@ class ResponseBurstsTest {
                         .setRequestRange(RangeRequest.newBuilder().setKey(KEY)))
                 .build();
         assertAllAnswered(() -> KVGrpc.newFutureStub(channel).txn(txn), TxnResponse::getSerializedSize);
+    }
+
+    @Test
+    void shouldAnswerEachQuestionForALeaderWithALargeValue() throws Exception {
+        ByteString name = ByteString.copyFromUtf8("election");
+        KVGrpc.newBlockingStub(channel)
+                .put(put(name.concat(ByteString.copyFromUtf8("/1")), VALUE).build());
+        LeaderRequest request = LeaderRequest.newBuilder().setName(name).build();
+
+        assertAllAnswered(() -> ElectionGrpc.newFutureStub(channel).leader(request), LeaderResponse::getSerializedSize);
+    }
+
+    @Test
+    void shouldSendALargePreviousValueToEachWatcherOfTheGateway() throws Exception {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+        PutRequest put = put(ByteString.copyFromUtf8("abc"), VALUE).build();
+        kv.put(put);
+        HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        HttpRequest watch = HttpRequest.newBuilder(URI.create(server.clientUrl() + "/v3/watch"))
+                .POST(HttpRequest.BodyPublishers.ofString("{\"create_request\":{\"key\":\"YWJj\",\"prev_kv\":true}}"))
+                .build();
+        List<BufferedReader> watchers = new ArrayList<>();
+        for (int i = 0; i < WATCHERS; i++) {
+            InputStream body = client.send(watch, HttpResponse.BodyHandlers.ofInputStream())
+                    .body();
+            watchers.add(new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8)));
+            assertThat(watchers.get(i).readLine()).contains("created");
+        }
+
+        kv.put(put);
+
+        for (BufferedReader watcher : watchers) {
+            try (watcher) {
+                assertThat(watcher.readLine()).hasSizeGreaterThan(2 * VALUE_BYTES);
+            }
+        }
     }
 
     @Test

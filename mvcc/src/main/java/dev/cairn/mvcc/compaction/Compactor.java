@@ -74,6 +74,9 @@ public final class Compactor {
     /** The approximate size of a tombstone in the backend, besides its key. */
     private static final int TOMBSTONE_BYTES = 64;
 
+    /** A batch holds the keys of its tombstones, so it ends once they have this size. */
+    private static final int BATCH_KEY_BYTES = 1 << 20;
+
     private final StoreState state;
     private final KvHashes hashes;
     private final CompactionPins pins;
@@ -338,7 +341,8 @@ public final class Compactor {
         long firstPinned = pins.firstPinned(current.request.revision());
         try (WriteTxn txn = state.backend().write()) {
             FailPoint.COMPACT_AFTER_ACQUIRED_BATCH_TX_LOCK.hit();
-            List<Candidate> batch = candidates(txn, current, firstPinned);
+            List<Candidate> batch = new ArrayList<>();
+            boolean full = addCandidates(batch, txn, current, firstPinned);
             int removable = copyForResponses(txn, batch, current.request.revision());
             RevisionTotals totals = new RevisionTotals(txn);
             long removed = 0;
@@ -351,8 +355,7 @@ public final class Compactor {
             }
             totals.write();
             current.removed += removed;
-            boolean completed =
-                    removable == batch.size() && batch.size() < batchMax && firstPinned > current.request.revision();
+            boolean completed = removable == batch.size() && !full && firstPinned > current.request.revision();
             if (completed) {
                 FailPoint.COMPACT_BEFORE_SET_FINISHED_COMPACT.hit();
                 SmallTables.write(
@@ -362,7 +365,7 @@ public final class Compactor {
                         Layout.compaction(current.request.revision()));
             } else if (removable < batch.size()) {
                 current.position = Layout.revisionKey(batch.get(removable).revision());
-            } else if (batch.size() < batchMax) {
+            } else if (!full) {
                 current.position = Layout.revisionKey(firstPinned, 0);
             } else {
                 Revision last = batch.get(batch.size() - 1).revision();
@@ -382,11 +385,12 @@ public final class Compactor {
         }
     }
 
-    private List<Candidate> candidates(WriteTxn txn, Run current, long firstPinned) {
-        List<Candidate> batch = new ArrayList<>();
+    /** Returns whether the batch is full, so that further candidates may follow. */
+    private boolean addCandidates(List<Candidate> batch, WriteTxn txn, Run current, long firstPinned) {
+        long keyBytes = 0;
         try (Cursor cursor = txn.cursor(Layout.REV)) {
             boolean found = cursor.seek(current.position);
-            while (found && batch.size() < batchMax) {
+            while (found) {
                 Revision at = Layout.revisionAt(cursor.key(), 0);
                 if (at.main() > current.request.revision() || at.main() >= firstPinned) {
                     break;
@@ -399,10 +403,14 @@ public final class Compactor {
                         Layout.stepOf(record),
                         RevisionRecord.previousOf(record),
                         key));
+                keyBytes += key == null ? 0 : key.size();
+                if (batch.size() == batchMax || keyBytes >= BATCH_KEY_BYTES) {
+                    return true;
+                }
                 found = cursor.next();
             }
         }
-        return batch;
+        return false;
     }
 
     /** Returns the number of candidates, from the first, whose predecessors no response needs in the store any more. */

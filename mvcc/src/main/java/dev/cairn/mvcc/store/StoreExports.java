@@ -53,7 +53,7 @@ public interface StoreExports {
      */
     StoreImage image();
 
-    /** Like {@link #image}, but {@link #dropReaders} ends it. */
+    /** Like {@link #image}, but {@link StoreSpace#dropReaders} ends it. */
     StoreImage imageForBackup();
 
     /**

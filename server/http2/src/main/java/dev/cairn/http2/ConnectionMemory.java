@@ -331,7 +331,7 @@ public final class ConnectionMemory {
     // Responses
 
     /** What a response counts that takes this much memory. */
-    public long countOfResponse(long bytes) {
+    long countOfResponse(long bytes) {
         return ResponseReservation.countOfBuffers(port.responses.account, bytes);
     }
 

@@ -1,6 +1,5 @@
 package dev.cairn.http2;
 
-import dev.cairn.memory.MemoryAccount;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.io.EOFException;
 import java.io.IOException;
@@ -34,24 +33,11 @@ final class PendingMessage {
         this.sharedBytes = sharedBytes;
     }
 
-    /**
-     * An event may wait for thousands of watchers. So the parts that a message declares as shared count for their first
-     * holder, and for the others only once their clients have stopped reading.
-     */
     static PendingMessage of(InputStream message, int length, boolean singleResponse, ConnectionMemory memory) {
-        MemoryAccount ofAll = memory.port().responses.account;
-        WireMessage known = message instanceof WireMessage wire ? wire : null;
-        long held =
-                known != null ? memory.countOfResponse(known.uncountedBytes()) : Math.min(length, ofAll.limit() / 2);
-        WireMessage.Sharing parts = known == null ? null : known.sharing();
-        if (parts != null) {
-            long first = parts.retain();
-            long rest = Math.max(0, memory.countOfResponse(length) - held - first);
-            // Shared parts whose first holder is gone belong to no connection.
-            return new PendingMessage(message, length, held + first, rest, () -> ofAll.take(first - parts.release()));
-        }
-        long ofCall = singleResponse || known != null ? ConnectionStream.STREAM_BYTES : 0;
-        return new PendingMessage(message, length, ofCall + held, 0, () -> {});
+        ResponseCharge charge = ResponseCharge.begin(message, length, memory);
+        // A single response keeps its call.
+        long ofCall = singleResponse ? ConnectionStream.STREAM_BYTES : 0;
+        return new PendingMessage(message, length, ofCall + charge.ownBytes(), charge.sharedBytes(), charge.end());
     }
 
     /** Writes at most this many bytes of the message and returns how many. */

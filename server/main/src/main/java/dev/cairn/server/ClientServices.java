@@ -118,7 +118,7 @@ final class ClientServices {
                 lease,
                 guarded(auth.bindService()),
                 new LockService(local::ofCurrentCaller).bindService(),
-                new ElectionService(local::ofCurrentCaller).bindService(),
+                new ElectionService(local::ofCurrentCaller).bind(),
                 guarded(newClusterService().bindService()),
                 guarded(newMaintenanceService(store.proposer()).bind()));
     }

@@ -76,7 +76,7 @@ public final class CallMeter implements ServerInterceptor {
     }
 
     /**
-     * @param slow calls that take longer are logged
+     * @param slowCall calls that take longer are logged
      * @param expectedRead reads that take longer are logged as well
      */
     public CallMeter(ServerMetrics metrics, ClientMeter clients, Duration slowCall, Duration expectedRead) {

@@ -1,6 +1,7 @@
 package dev.cairn.rpc;
 
 import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.http2.MessageReserver;
 import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.transport.calls.CallAttributes;
@@ -110,6 +111,11 @@ public final class Caller {
     @Nullable
     ResponseLanes lanes() {
         return lanes;
+    }
+
+    /** Creates the reserver for the generated responses of this call. */
+    public MessageReserver newReserver() {
+        return new MessageReserver(lanes, eventLoop());
     }
 
     /** Whether the call is a step of another one, which may hold memory while it waits for the response. */

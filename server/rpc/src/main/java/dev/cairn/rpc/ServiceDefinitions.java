@@ -7,7 +7,7 @@ import io.grpc.ServiceDescriptor;
 import java.util.List;
 
 /** Creates service descriptors in which some methods have custom marshallers. */
-final class ServiceDefinitions {
+public final class ServiceDefinitions {
     private ServiceDefinitions() {}
 
     /** The generated descriptor, in which the given methods replace those of the same name. */
@@ -25,7 +25,7 @@ final class ServiceDefinitions {
     }
 
     /** The service with another descriptor and handler for one of its methods. */
-    static <Q, R> ServerServiceDefinition replace(
+    public static <Q, R> ServerServiceDefinition replace(
             ServerServiceDefinition service, MethodDescriptor<Q, R> method, ServerCallHandler<Q, R> handler) {
         ServerServiceDefinition.Builder bound =
                 ServerServiceDefinition.builder(describe(service.getServiceDescriptor(), method));

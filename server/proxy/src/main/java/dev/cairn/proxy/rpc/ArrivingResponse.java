@@ -37,6 +37,8 @@ public final class ArrivingResponse {
     @GuardedBy("lock")
     private boolean ended;
 
+    private volatile boolean read;
+
     public ArrivingResponse(ResponseLanes lanes) {
         this.lanes = lanes;
         this.memory = ResponseReservation.urgent(lanes.account());
@@ -44,12 +46,17 @@ public final class ArrivingResponse {
 
     /** Begins an attempt at a read, with the ticket for which the last one has waited. */
     public void beginRead() {
+        read = true;
         synchronized (lock) {
             if (!ended) {
                 replace(ResponseReservation.of(lanes, awaited));
                 awaited = null;
             }
         }
+    }
+
+    boolean isRead() {
+        return read;
     }
 
     @GuardedBy("lock")

@@ -2,6 +2,8 @@ package dev.cairn.proxy.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.cairn.http2.MessageReserver;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -46,7 +48,8 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
 
     private final SharedWatches hub;
     private final Kv kv;
-    private final ServerCallStreamObserver<WatchResponse> call;
+    private final ServerCallStreamObserver<WireMessage> call;
+    private final MessageReserver reserver;
     private final ProxiedCaller caller;
     private final WatcherAdmission.Share share;
 
@@ -75,10 +78,16 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     @GuardedBy("lock")
     private boolean ended;
 
-    ClientWatches(SharedWatches hub, Kv kv, ServerCallStreamObserver<WatchResponse> call, ProxiedCaller caller) {
+    ClientWatches(
+            SharedWatches hub,
+            Kv kv,
+            ServerCallStreamObserver<WireMessage> call,
+            MessageReserver reserver,
+            ProxiedCaller caller) {
         this.hub = hub;
         this.kv = kv;
         this.call = call;
+        this.reserver = reserver;
         this.caller = caller;
         this.share = hub.admission().newShare(caller.connection());
     }
@@ -321,22 +330,34 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
 
     private void send() {
         while (!closed && !call.isCancelled() && call.isReady()) {
-            WatchResponse next;
-            lock.lock();
-            try {
-                next = waiting.poll();
-                if (next == null) {
-                    sending = false;
-                    break;
-                }
-                uncount(bytesOf(next));
-            } finally {
-                lock.unlock();
+            WireMessage next = takeWaiting();
+            if (next == null) {
+                break;
             }
             call.onNext(next);
         }
         joinAgain();
         takeNext();
+    }
+
+    /** Returns null if no response waits, or if the first one waits for the memory of its own encoding. */
+    private @Nullable WireMessage takeWaiting() {
+        lock.lock();
+        try {
+            WatchResponse first = waiting.peek();
+            if (first == null) {
+                sending = false;
+                reserver.cancel();
+                return null;
+            }
+            WireMessage message = reserver.offer(first, this::send);
+            if (message != null) {
+                uncount(bytesOf(waiting.remove()));
+            }
+            return message;
+        } finally {
+            lock.unlock();
+        }
     }
 
     private void joinAgain() {
@@ -375,6 +396,7 @@ final class ClientWatches implements StreamObserver<WatchRequest> {
     }
 
     private void release() {
+        reserver.cancel();
         closed = true;
         lock.lock();
         try {

@@ -38,6 +38,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,15 +117,19 @@ public final class GrpcProxy implements AutoCloseable {
         services = new ArrayList<>();
         services.add(new KvProxy(kv, meter, metrics.proxy, memory.account(MemoryUse.CACHE)).bind());
         SharedWatches watches = new SharedWatches(members.of(Traffic.WATCHES), loop, namespace, metrics.proxy, memory);
-        services.add(new WatchProxy(watches, kv, leader).bindService());
-        services.add(new LeaseProxy(channel, renewals, leader, namespace).bind(members.of(Traffic.RENEWALS)));
+        services.add(new WatchProxy(watches, kv, leader).bind());
+        services.add(new LeaseProxy(channel, renewals, leader, namespace).bind(members.of(Traffic.RENEWALS), meter));
         services.add(PassThroughService.of(
                 ClusterGrpc.getServiceDescriptor(),
                 channel,
                 Map.of(ClusterGrpc.getMemberListMethod().getFullMethodName(), list.method())));
         services.add(PassThroughService.of(MaintenanceGrpc.getServiceDescriptor(), channel, Map.of()));
         services.add(PassThroughService.of(AuthGrpc.getServiceDescriptor(), channel, Map.of()));
-        services.add(PassThroughService.of(ElectionGrpc.getServiceDescriptor(), channel, Map.of()));
+        var electedLeader = meter.reading(ElectionGrpc.getLeaderMethod(), channel, UnaryOperator.identity());
+        services.add(PassThroughService.of(
+                ElectionGrpc.getServiceDescriptor(),
+                channel,
+                Map.of(ElectionGrpc.getLeaderMethod().getFullMethodName(), electedLeader)));
         services.add(PassThroughService.of(LockGrpc.getServiceDescriptor(), channel, Map.of()));
         calls = metrics.grpc(services, false);
         metrics.cairn.showAccounts(memory);

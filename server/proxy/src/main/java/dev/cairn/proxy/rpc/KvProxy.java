@@ -55,12 +55,7 @@ final class KvProxy {
             MethodDescriptor<Q, ?> method, BiConsumer<Q, StreamObserver<ByteString>> forward) {
         return ServerMethodDefinition.create(
                 WireMessage.method(method),
-                ServerCalls.asyncUnaryCall((request, reply) -> forward.accept(request, sending(reply))));
-    }
-
-    private static StreamObserver<ByteString> sending(StreamObserver<WireMessage> reply) {
-        ArrivingResponse arriving = ResponseMeter.current();
-        return UnaryResponse.to(reply, response -> reply.onNext(arriving.toMessage(response)));
+                ServerCalls.asyncUnaryCall((request, reply) -> forward.accept(request, ResponseMeter.sending(reply))));
     }
 
     private void range(RangeRequest request, StreamObserver<WireMessage> reply) {
@@ -80,7 +75,7 @@ final class KvProxy {
             }
             metrics.cacheMissesTotal.increment();
         }
-        meter.read(attempt -> readAndCache(request, token, attempt), sending(reply));
+        meter.read(attempt -> readAndCache(request, token, attempt), ResponseMeter.sending(reply));
     }
 
     /** Returns null also if there is no memory for the response, which may outlast its entry in the cache. */

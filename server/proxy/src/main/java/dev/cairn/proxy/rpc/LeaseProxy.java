@@ -1,5 +1,6 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.Namespace;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -7,11 +8,6 @@ import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
-import dev.cairn.proto.etcdserverpb.LeaseLeasesResponse;
-import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
-import dev.cairn.proto.etcdserverpb.LeaseRevokeResponse;
-import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.grpc.Channel;
 import io.grpc.Context;
@@ -25,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * are combined. A stream of renewals with a token is forwarded as one stream, because a member lets only an open stream
  * outlive its token. Thread-safe.
  */
-final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
+final class LeaseProxy {
     private final LeaseGrpc.LeaseStub members;
     private final Renewals renewals;
     private final LeaderMonitor leader;
@@ -47,15 +44,18 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
     }
 
     /** @param forRenewals carries the streams of renewals that have a token */
-    ServerServiceDefinition bind(Channel forRenewals) {
+    ServerServiceDefinition bind(Channel forRenewals, ResponseMeter meter) {
         var keepAlive = LeaseGrpc.getLeaseKeepAliveMethod();
         var forwarded = PassThroughService.handler(keepAlive, forRenewals);
         ServerCallHandler<LeaseKeepAliveRequest, LeaseKeepAliveResponse> combined =
                 ServerCalls.asyncBidiStreamingCall(this::leaseKeepAlive);
-        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(LeaseGrpc.getServiceDescriptor());
-        bindService().getMethods().stream()
-                .filter(method -> !method.getMethodDescriptor().equals(keepAlive))
-                .forEach(service::addMethod);
+        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(LeaseGrpc.SERVICE_NAME)
+                .addMethod(LeaseGrpc.getLeaseGrantMethod(), ServerCalls.asyncUnaryCall(this::leaseGrant))
+                .addMethod(LeaseGrpc.getLeaseRevokeMethod(), ServerCalls.asyncUnaryCall(members::leaseRevoke))
+                .addMethod(
+                        meter.reading(LeaseGrpc.getLeaseLeasesMethod(), members.getChannel(), UnaryOperator.identity()))
+                .addMethod(meter.reading(
+                        LeaseGrpc.getLeaseTimeToLiveMethod(), members.getChannel(), this::withoutNamespace));
         return service.addMethod(
                         keepAlive,
                         (call, headers) -> (ProxiedCaller.current().token().isEmpty() ? combined : forwarded)
@@ -67,40 +67,23 @@ final class LeaseProxy extends LeaseGrpc.LeaseImplBase {
      * Waits until a member is available, where the other calls fail, as in etcd: granting a lease is usually a client's
      * first call.
      */
-    @Override
-    public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> reply) {
+    private void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> reply) {
         members.withWaitForReady().leaseGrant(request, reply);
     }
 
-    @Override
-    public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> reply) {
-        members.leaseRevoke(request, reply);
-    }
-
-    @Override
-    public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> reply) {
-        members.leaseLeases(request, reply);
-    }
-
-    @Override
-    public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> reply) {
-        Namespace inside = namespace;
-        if (inside == null) {
-            members.leaseTimeToLive(request, reply);
-            return;
+    private ByteString withoutNamespace(ByteString timeToLive) {
+        if (namespace == null) {
+            return timeToLive;
         }
-        members.leaseTimeToLive(
-                request,
-                UnaryResponse.to(
-                        reply,
-                        (LeaseTimeToLiveResponse response) -> reply.onNext(response.toBuilder()
-                                .clearKeys()
-                                .addAllKeys(inside.outside(response.getKeysList()))
-                                .build())));
+        LeaseTimeToLiveResponse response = RawResponses.parse(timeToLive, LeaseTimeToLiveResponse.parser());
+        return response.toBuilder()
+                .clearKeys()
+                .addAllKeys(namespace.outside(response.getKeysList()))
+                .build()
+                .toByteString();
     }
 
-    @Override
-    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> responses) {
+    private StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> responses) {
         ProxiedCaller caller = ProxiedCaller.current();
         ClientRenewals stream =
                 new ClientRenewals(renewals, (ServerCallStreamObserver<LeaseKeepAliveResponse>) responses, caller);

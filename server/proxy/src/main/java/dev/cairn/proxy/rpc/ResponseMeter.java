@@ -1,7 +1,11 @@
 package dev.cairn.proxy.rpc;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.http2.WireMessage;
+import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
+import dev.cairn.memory.MemoryQueue;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.proto.EtcdError;
@@ -19,12 +23,16 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Counts the responses of members while they arrive, and ends a call whose response does not fit. It intercepts the
@@ -33,6 +41,12 @@ import java.util.function.Consumer;
 final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
     /** A response that is parsed is also held as objects, and encoded again. */
     private static final int PARSED_COPIES = 4;
+
+    /**
+     * gRPC keeps the buffers of the socket until a message is complete. Each may hold four frames, of which the others
+     * may belong to reads that have been abandoned.
+     */
+    private static final int PINNED_COPIES = 4;
 
     /** The time for which a member may keep the ticket of a read unused. It doubles, so that slow reads end too. */
     private static final long SILENCE_MILLIS = 5000;
@@ -53,6 +67,26 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
     /** The memory of the response to the current call of a client. */
     static ArrivingResponse current() {
         return Objects.requireNonNull(CURRENT.get());
+    }
+
+    /** Passes encoded responses on to the current client, with the memory in which they have arrived. */
+    static StreamObserver<ByteString> sending(StreamObserver<WireMessage> reply) {
+        ArrivingResponse arriving = current();
+        return UnaryResponse.to(reply, response -> reply.onNext(arriving.toMessage(response)));
+    }
+
+    /** Serves a method that changes nothing by the same method of the members. Its calls wait for memory. */
+    <Q> ServerMethodDefinition<Q, WireMessage> reading(
+            MethodDescriptor<Q, ?> method, Channel members, UnaryOperator<ByteString> conversion) {
+        MethodDescriptor<Q, ByteString> raw = RawResponses.method(method);
+        return ServerMethodDefinition.create(
+                WireMessage.method(method), ServerCalls.asyncUnaryCall((request, reply) -> {
+                    StreamObserver<ByteString> client = sending(reply);
+                    this.<ByteString>read(
+                            attempt -> ClientCalls.asyncUnaryCall(
+                                    members.newCall(raw, CallOptions.DEFAULT), request, attempt),
+                            UnaryResponse.to(client, response -> client.onNext(conversion.apply(response))));
+                }));
     }
 
     /** Makes a call that changes nothing for the current client, and makes it again if it has to wait for memory. */
@@ -140,7 +174,15 @@ final class ResponseMeter implements ServerInterceptor, ClientInterceptor {
          * because a watch would request the same message again for ever.
          */
         private long countOf(long wireBytes) {
-            return single ? copies * wireBytes : ResponseReservation.countOfBuffers(otherCallers.account(), wireBytes);
+            MemoryAccount account = otherCallers.account();
+            if (!single) {
+                return ResponseReservation.countOfBuffers(account, wireBytes);
+            }
+            // A read that takes all the room that lists share arrives without others.
+            long pinnedBytes = arriving.isRead() && wireBytes > MemoryQueue.SHORT_BYTES
+                    ? Math.min(PINNED_COPIES * wireBytes, FillLevel.ORDINARY.of(account.capacityAtRest()))
+                    : 0;
+            return Math.max(copies * wireBytes, pinnedBytes);
         }
 
         @Override

@@ -1,5 +1,7 @@
 package dev.cairn.rpc.concurrency;
 
+import dev.cairn.http2.MessageReserver;
+import dev.cairn.http2.WireMessage;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -15,9 +17,15 @@ import dev.cairn.proto.v3electionpb.ProclaimRequest;
 import dev.cairn.proto.v3electionpb.ProclaimResponse;
 import dev.cairn.proto.v3electionpb.ResignRequest;
 import dev.cairn.proto.v3electionpb.ResignResponse;
+import dev.cairn.rpc.Caller;
+import dev.cairn.rpc.ServiceDefinitions;
+import io.grpc.Context;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
@@ -54,17 +62,51 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 onlyIf(TxnResponse::getSucceeded, EtcdError.ELECTION_NOT_LEADER, reply));
     }
 
-    @Override
-    public void leader(LeaderRequest request, StreamObserver<LeaderResponse> call) {
-        InnerCallListener<RangeResponse> reply = ClientCalls.answering(
-                call,
-                range -> LeaderResponse.newBuilder()
-                        .setHeader(range.getHeader())
-                        .setKv(range.getKvs(0))
-                        .build());
-        InnerCallListener<RangeResponse> checked =
-                onlyIf(range -> range.getKvsCount() > 0, EtcdError.ELECTION_NO_LEADER, reply);
-        calls.get().call(KVGrpc.getRangeMethod(), ContenderKeys.first(request.getName()), checked);
+    /** Creates the service definition. A leader's value may be long, so the responses that have it wait for memory. */
+    public ServerServiceDefinition bind() {
+        ServerServiceDefinition withLeader = ServiceDefinitions.replace(
+                bindService(),
+                WireMessage.method(ElectionGrpc.getLeaderMethod()),
+                ServerCalls.asyncUnaryCall(this::serveLeader));
+        return ServiceDefinitions.replace(
+                withLeader,
+                WireMessage.method(ElectionGrpc.getObserveMethod()),
+                ServerCalls.asyncServerStreamingCall(this::serveObserve));
+    }
+
+    private static MessageReserver reserverOfCurrentCall() {
+        MessageReserver reserver = Caller.current().newReserver();
+        Context.current()
+                .addListener(ended -> reserver.cancel(), Caller.current().eventLoop());
+        return reserver;
+    }
+
+    private void serveLeader(LeaderRequest request, StreamObserver<WireMessage> call) {
+        readLeader(calls.get(), request, reserverOfCurrentCall(), call);
+    }
+
+    private static void readLeader(
+            MemberCalls inner, LeaderRequest request, MessageReserver reserver, StreamObserver<WireMessage> call) {
+        Consumer<RangeResponse> answer = range -> {
+            if (ClientCalls.isCancelled(call)) {
+                return;
+            }
+            LeaderResponse leader = LeaderResponse.newBuilder()
+                    .setHeader(range.getHeader())
+                    .setKv(range.getKvs(0))
+                    .build();
+            WireMessage message = reserver.offer(leader, () -> readLeader(inner, request, reserver, call));
+            if (message != null) {
+                call.onNext(message);
+                call.onCompleted();
+            }
+        };
+        InnerCallListener<RangeResponse> reply =
+                InnerCallListener.of(answer, status -> ClientCalls.refuse(call, ErrorTranslation.ofInner(status)));
+        inner.call(
+                KVGrpc.getRangeMethod(),
+                ContenderKeys.first(request.getName()),
+                onlyIf(range -> range.getKvsCount() > 0, EtcdError.ELECTION_NO_LEADER, reply));
     }
 
     private static <R> InnerCallListener<R> onlyIf(
@@ -80,9 +122,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 reply::fail);
     }
 
-    @Override
-    public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-        var call = (ServerCallStreamObserver<LeaderResponse>) observer;
+    private void serveObserve(LeaderRequest request, StreamObserver<WireMessage> observer) {
+        var call = (ServerCallStreamObserver<WireMessage>) observer;
+        MessageReserver reserver = reserverOfCurrentCall();
         ObserveCall observation = new ObserveCall(calls.get(), request.getName(), new ObserveCall.Output() {
             @Override
             public boolean isReady() {
@@ -90,10 +132,17 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             }
 
             @Override
-            public void send(LeaderResponse response) {
-                if (!call.isCancelled()) {
-                    call.onNext(response);
+            public boolean trySend(LeaderResponse response, Runnable repeat) {
+                WireMessage message = call.isCancelled() ? null : reserver.offer(response, repeat);
+                if (message != null) {
+                    call.onNext(message);
                 }
+                return message != null;
+            }
+
+            @Override
+            public void releaseMemory() {
+                reserver.cancel();
             }
 
             @Override

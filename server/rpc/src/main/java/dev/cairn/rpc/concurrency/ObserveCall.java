@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If compaction overtakes a new watch, the call starts again with looking. If the caller may not read the keys at
  * the start, the stream ends without an error, as in etcd. If it loses its access later, the stream ends with the
  * reason. The transport holds and counts the events of one watch response for a slow client. The next response is
- * requested after they have been sent.
+ * requested after they have been sent. A value that finds no memory is dropped, and watched for again when there is.
  *
  * <p>Confined to the event loop of the call.
  */
@@ -37,7 +37,11 @@ final class ObserveCall {
     interface Output {
         boolean isReady();
 
-        void send(LeaderResponse response);
+        /** Returns false if there is no memory for the response. The task then runs when there is. */
+        boolean trySend(LeaderResponse response, Runnable repeat);
+
+        /** There is nothing to send with the memory that was awaited. */
+        void releaseMemory();
 
         /** Ends the stream: with an error, or normally if the status is OK. */
         void end(Status status);
@@ -96,6 +100,7 @@ final class ObserveCall {
         permitted = true;
         ResponseHeader header = response.getHeader();
         if (response.getKvsCount() == 0) {
+            output.releaseMemory();
             RangeRequest all = ContenderKeys.contenders(name).build();
             WatchCreateRequest.Builder request =
                     WatchCreateRequest.newBuilder().setKey(all.getKey()).setRangeEnd(all.getRangeEnd());
@@ -126,12 +131,19 @@ final class ObserveCall {
     }
 
     private void sendAndWatch(ResponseHeader header, KeyValue leader) {
-        send(header, leader);
-        WatchCreateRequest request = WatchCreateRequest.newBuilder()
-                .setKey(leader.getKey())
-                .setStartRevision(header.getRevision() + 1)
-                .build();
-        whenSent(() -> watch(request, this::onLeaderEvents));
+        ByteString key = leader.getKey();
+        if (trySend(header, leader, this::readLeader)) {
+            whenSent(() -> follow(key, header.getRevision() + 1));
+        }
+    }
+
+    private void follow(ByteString key, long revision) {
+        watch(
+                WatchCreateRequest.newBuilder()
+                        .setKey(key)
+                        .setStartRevision(revision)
+                        .build(),
+                this::onLeaderEvents);
     }
 
     private void onLeaderEvents(WatchResponse response) {
@@ -141,7 +153,12 @@ final class ObserveCall {
                 whenSent(this::readLeader);
                 return;
             }
-            send(response.getHeader(), event.getKv());
+            ByteString key = event.getKv().getKey();
+            long revision = event.getKv().getModRevision();
+            if (!trySend(response.getHeader(), event.getKv(), () -> follow(key, revision))) {
+                endWatch();
+                return;
+            }
         }
         whenSent(this::wantNext);
     }
@@ -177,8 +194,13 @@ final class ObserveCall {
         }
     }
 
-    private void send(ResponseHeader header, KeyValue leader) {
-        output.send(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
+    private boolean trySend(ResponseHeader header, KeyValue leader, Runnable repeat) {
+        return output.trySend(
+                LeaderResponse.newBuilder().setHeader(header).setKv(leader).build(), () -> {
+                    if (!ended) {
+                        repeat.run();
+                    }
+                });
     }
 
     private void whenSent(Runnable task) {

@@ -15,6 +15,8 @@ import dev.cairn.rpc.WatchService;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests the steps of Observe. The test plays the member and the client. */
@@ -22,6 +24,8 @@ class ObserveCallTest {
     private final FakeCalls member = new FakeCalls();
     private final List<String> sent = new ArrayList<>();
     private boolean ready = true;
+    private boolean lacksMemory;
+    private @Nullable Runnable withMemory;
     private final ObserveCall call = new ObserveCall(member, ByteString.copyFromUtf8("e"), new ObserveCall.Output() {
         @Override
         public boolean isReady() {
@@ -29,9 +33,19 @@ class ObserveCallTest {
         }
 
         @Override
-        public void send(LeaderResponse response) {
+        public void releaseMemory() {
+            withMemory = null;
+        }
+
+        @Override
+        public boolean trySend(LeaderResponse response, Runnable repeat) {
+            if (lacksMemory) {
+                withMemory = repeat;
+                return false;
+            }
             sent.add(response.getHeader().getRevision() + " "
                     + response.getKv().getValue().toStringUtf8());
+            return true;
         }
 
         @Override
@@ -100,6 +114,21 @@ class ObserveCallTest {
         ready = true;
         call.onReady();
         assertThat(watch.wanted).isEqualTo(1);
+    }
+
+    @Test
+    void shouldSendEachValueOnceAlthoughItHadToWaitForMemory() {
+        call.start();
+        member.next("Range").answer(range(9, kv("e/1", 5, 5, "one")));
+        lacksMemory = true;
+        member.watch().respond(events(11, put(kv("e/1", 5, 10, "uno")), put(kv("e/1", 5, 11, "eins"))));
+
+        lacksMemory = false;
+        Objects.requireNonNull(withMemory).run();
+        assertThat(member.watch().request.getStartRevision()).isEqualTo(10);
+        member.watch().respond(events(11, put(kv("e/1", 5, 10, "uno")), put(kv("e/1", 5, 11, "eins"))));
+
+        assertThat(sent).containsExactly("9 one", "11 uno", "11 eins");
     }
 
     @Test

@@ -2,8 +2,10 @@ package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
 import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.http2.ResponseCharge;
 import dev.cairn.http2.ServedCall;
 import dev.cairn.http2.WireMessage;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.http.HttpConnection;
 import io.grpc.Attributes;
@@ -355,11 +357,12 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
     }
 
     private void forwardLong(S message, InputStream encoded, int length) throws IOException {
-        long own = encoded instanceof WireMessage wire ? wire.uncountedBytes() : length;
-        long bytes = connection.memory().countOfResponse(own);
-        if (connection.memory().holdResponse(bytes, isSingleResponse())) {
-            output.message(new LongMessage(type(), new OpenMessage(encoded, bytes), length, preview(message, encoded)));
+        ResponseCharge charge = ResponseCharge.begin(encoded, length, connection.memory());
+        if (connection.memory().holdResponse(charge.ownBytes(), isSingleResponse())) {
+            output.message(
+                    new LongMessage(type(), new OpenMessage(encoded, charge), length, preview(message, encoded)));
         } else {
+            charge.end().run();
             encoded.close();
             abort(ConnectionMemory.RESPONSE_DROPPED);
         }
@@ -367,11 +370,11 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
 
     /** A long response, which is counted until the output has written or abandoned it. */
     private final class OpenMessage extends FilterInputStream {
-        private final long countedBytes;
+        private final ResponseCharge charge;
 
-        OpenMessage(InputStream encoded, long countedBytes) {
+        OpenMessage(InputStream encoded, ResponseCharge charge) {
             super(encoded);
-            this.countedBytes = countedBytes;
+            this.charge = charge;
         }
 
         @Override
@@ -379,7 +382,8 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
             InputStream encoded = in;
             if (encoded != null) {
                 in = null;
-                connection.memory().releaseResponse(countedBytes, isSingleResponse());
+                charge.end().run();
+                connection.memory().releaseResponse(charge.ownBytes(), isSingleResponse());
                 encoded.close();
             }
         }
@@ -394,8 +398,8 @@ final class GatewayCall<Q, S> extends ServedCall<Q, S> {
         if (shared != null) {
             return shared.preview();
         }
-        return message instanceof Message && !isSingleResponse()
-                ? getMethodDescriptor().streamResponse(message)
+        return WireMessage.unwrap(message) instanceof Message generated && !isSingleResponse()
+                ? WireMessage.of(generated, ResponseReservation.UNCOUNTED)
                 : null;
     }
 
