@@ -24,8 +24,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class LateResultsTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
-    private final EtcdClient client =
-            etcd.client().withTimeout(Duration.ofSeconds(50)).withSessionTtl(Duration.ofHours(1));
+    private final EtcdClient client = etcd.client().withTimeout(Duration.ofSeconds(50));
 
     @AfterEach
     void close() {
@@ -41,7 +40,7 @@ class LateResultsTest {
         return future;
     }
 
-    /** A lease that nobody has closed would be renewed for ever. */
+    /** A grant that was given up on its way leaves a lease that expires. One that has leaked is renewed for ever. */
     private void awaitLeases(int count) {
         client.put("after the grants", "");
         await().atMost(Duration.ofSeconds(30))
