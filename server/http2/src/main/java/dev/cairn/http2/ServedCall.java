@@ -63,13 +63,11 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
     private final Attributes attributes;
     private final Context.CancellableContext context;
 
-    /** The context with this call in it. A call in the process keeps the outer call, whose request it passes on. */
-    private final Context eventContext;
-
     private volatile State state = State.OPEN;
     private volatile @Nullable RequestHolders requestHolders;
 
     private Listener<Q> listener;
+    private @Nullable Context eventContext;
     private ServerStreamTracer tracer = NO_TRACER;
 
     /** The number of requests that the service has asked for and has not received. */
@@ -85,7 +83,6 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
         this.method = method;
         this.attributes = attributes;
         this.context = context;
-        this.eventContext = attributes.get(ConnectionMemory.KEY) == null ? context : context.withValue(CURRENT, this);
         this.listener = (Listener<Q>) NO_LISTENER;
     }
 
@@ -170,7 +167,12 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
     }
 
     private void runInContext(Runnable event) {
-        Context previous = eventContext.attach();
+        if (eventContext == null) {
+            // A call in the process keeps the outer call, whose request it passes on.
+            eventContext = attributes.get(ConnectionMemory.KEY) == null ? context : context.withValue(CURRENT, this);
+        }
+        Context current = eventContext;
+        Context previous = current.attach();
         try {
             event.run();
         } catch (Throwable t) {
@@ -179,7 +181,7 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
                 throw error;
             }
         } finally {
-            eventContext.detach(previous);
+            current.detach(previous);
         }
     }
 
