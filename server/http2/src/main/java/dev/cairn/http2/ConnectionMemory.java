@@ -147,11 +147,12 @@ public final class ConnectionMemory {
     }
 
     /**
-     * Counts a request that the server still holds after its call has ended, or even this connection. Thread-safe.
+     * Counts bytes of a request that the server holds already, perhaps beyond the end of its call or of this
+     * connection. Later requests wait for them. Thread-safe.
      *
      * @return ends the count; idempotent
      */
-    public Runnable countAbandoned(long bytes) {
+    public Runnable countHeld(long bytes) {
         return receiving.grantNow(bytes)::release;
     }
 

@@ -48,7 +48,7 @@ public final class RequestHolders {
                 due = endCount;
                 endCount = null;
             } else if (callEnded && endCount == null) {
-                endCount = connection.countAbandoned(bytes);
+                endCount = connection.countHeld(bytes);
             }
         }
         if (due != null) {

@@ -1,5 +1,6 @@
 package dev.cairn.v2.http;
 
+import dev.cairn.memory.MemoryQueue;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * connection.
  */
 public final class KeyHandlers {
-    /** The value of a write is held as text and as a proposal. */
-    private static final int BODY_COPIES = 2;
+    /** A write holds its body, its value and its proposal until it has its outcome, even if its client has left. */
+    private static final int BODY_COPIES = 3;
 
     private static final String ROOT = "/v2/keys";
     private static final Set<String> METHODS = Set.of("HEAD", "GET", "PUT", "POST", "DELETE");
@@ -94,12 +95,9 @@ public final class KeyHandlers {
                                         new V2Error(ErrorCode.UNAUTHORIZED, "Insufficient credentials", 0)))),
                         connection.eventLoop());
         long heldBytes = (long) BODY_COPIES * request.body().length;
-        if (heldBytes > 0) {
-            // A write goes on without its client.
-            lost.thenRun(() -> {
-                Runnable endCount = connection.memory().countAbandoned(heldBytes);
-                response.whenComplete((reply, failure) -> endCount.run());
-            });
+        if (heldBytes > MemoryQueue.SHORT_BYTES) {
+            Runnable endCount = connection.memory().countHeld(heldBytes);
+            response.whenComplete((reply, failure) -> endCount.run());
         }
         return response;
     }
