@@ -201,7 +201,7 @@ enum PlantedRace {
     /** A caller looks whether its client is closed before it queues its task, and the task does not look again. */
     OPENED_IN_CLOSED_SCOPE(
             Scenario.DERIVED_CLIENT,
-            "closed client's work|keys left|on Fray",
+            "closed client's work|keys left|on Fray|no end after",
             new Edit(Sources.CLIENT + "Connection.java", "closed || scope.isClosed()", "closed"),
             new Edit(
                     Sources.CLIENT + "ClientOperations.java",
