@@ -69,9 +69,7 @@ public final class MessageReserver {
         Ticket next = Objects.requireNonNull(failed.nextTicket(wake));
         ticket = next;
         waiting = true;
-        if (next.request()) {
-            wake.run();
-        }
+        next.requestAndWake();
     }
 
     /** Ends the wait, and returns the memory that no message has used. It must be called when the call ends. */

@@ -91,8 +91,6 @@ final class ResponseAttempts {
         }
         ticket = next;
         context.addListener(ended -> next.cancel(), Runnable::run);
-        if (next.request()) {
-            wake.run();
-        }
+        next.requestAndWake();
     }
 }

@@ -261,6 +261,13 @@ public final class MemoryQueue {
             return grantAndWake(this);
         }
 
+        /** As {@link #request}, but the ticket is woken also if it is granted at once. */
+        public void requestAndWake() {
+            if (request()) {
+                wake.run();
+            }
+        }
+
         /** The bytes that are granted now. */
         public long bytes() {
             synchronized (lock) {

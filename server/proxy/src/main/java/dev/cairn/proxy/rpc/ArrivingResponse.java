@@ -93,8 +93,8 @@ public final class ArrivingResponse {
             awaited = ticket;
             replace(ResponseReservation.UNCOUNTED);
         }
-        if (ticket != null && ticket.request()) {
-            repeat.run();
+        if (ticket != null) {
+            ticket.requestAndWake();
         }
         return ticket != null;
     }

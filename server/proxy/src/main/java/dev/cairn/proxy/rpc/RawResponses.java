@@ -14,8 +14,8 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Responses of {@code KV} as the members have encoded them. The proxy passes them on like that, because the objects of
- * a parsed list take several times its length. Stateless.
+ * Responses as the members have encoded them. The proxy passes them on like that, because the objects of a parsed list
+ * take several times its length. Stateless.
  */
 final class RawResponses {
     /** A long response is held in pieces of this length, so it needs no contiguous part of the heap. */
@@ -58,7 +58,7 @@ final class RawResponses {
         }
     }
 
-    /** Reads only the header, which has the same number in all responses. */
+    /** Reads only the header, which has the same number in all responses of {@code KV}. */
     static long revisionOf(ByteString response) {
         try {
             CodedInputStream in = response.newCodedInput();

@@ -212,9 +212,7 @@ public final class MemberV3Store implements V3Store {
             return CompletableFuture.failedFuture(tooLarge());
         }
         awaited = ticket;
-        if (ticket.request()) {
-            granted.complete(null);
-        }
+        ticket.requestAndWake();
         return granted.thenRunAsync(() -> held = ResponseReservation.of(lanes, ticket), callbacks);
     }
 
