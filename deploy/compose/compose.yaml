@@ -25,10 +25,10 @@ x-cluster: &cluster
   ETCD_INITIAL_CLUSTER_TOKEN: etcd-cluster-1
   # Keeps an hour of history. Without compaction, the store would grow until it refuses writes.
   ETCD_AUTO_COMPACTION_RETENTION: 1h
-  # A member with an empty volume founds, joins or repairs, as its peers' answers require. That is safe, because a
+  # A member with an empty volume bootstraps, joins or repairs, as its peers' answers require. That is safe, because a
   # container never starts without its named volume.
   ETCD_AUTO_JOIN: "true"
-  # With "existing", the members found no cluster even if all volumes are empty.
+  # With "existing", the members bootstrap no cluster even if all volumes are empty.
   ETCD_INITIAL_CLUSTER_STATE: ${ETCD_INITIAL_CLUSTER_STATE:-new}
 
 services:

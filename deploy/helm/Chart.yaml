@@ -1,7 +1,7 @@
 apiVersion: v2
 # Parent charts derive the names of the services from this name.
 name: etcd
-description: Cairn, an etcd v3 server whose members found, join and repair their cluster themselves
+description: Cairn, an etcd v3 server whose members bootstrap, join and repair their cluster themselves
 type: application
 version: 0.1.0-SNAPSHOT
 appVersion: 3.7.5-cairn.0.1.0

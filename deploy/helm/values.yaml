@@ -103,7 +103,7 @@ autoCompactionMode: periodic
 autoCompactionRetention: 1h
 
 initialClusterToken: etcd-cluster-k8s
-# With "existing", members that have all lost their volumes wait instead of founding an empty cluster.
+# With "existing", members that have all lost their volumes wait instead of bootstrapping an empty cluster.
 # restore.source implies it.
 initialClusterState: new
 logLevel: info
@@ -136,7 +136,7 @@ persistence:
   labels: {}
   annotations: {}
 
-# Whether an uninstallation deletes the claims. Shrinking never does.
+# Whether an uninstallation deletes the PersistentVolumeClaims. Shrinking never does.
 persistentVolumeClaimRetentionPolicy:
   enabled: false
   whenDeleted: Retain

@@ -133,11 +133,11 @@ spec:
             - --initial-cluster-token=etcd-cluster-1
             # Keeps an hour of history. Without compaction, the store would grow until it refuses writes.
             - --auto-compaction-retention=1h
-            # A member with an empty volume founds, joins or repairs, as its peers' answers require. That is safe,
-            # because a pod never starts without its claim.
+            # A member with an empty volume bootstraps, joins or repairs, as its peers' answers require. That is safe,
+            # because a pod never starts without its PersistentVolumeClaim.
             - --auto-join
           env:
-            # This config map is optional. With "existing", the members found no cluster even if all volumes are empty.
+            # This ConfigMap is optional. With "existing", members bootstrap no cluster even if all volumes are empty.
             - name: ETCD_INITIAL_CLUSTER_STATE
               valueFrom:
                 configMapKeyRef:

@@ -69,12 +69,12 @@ class ClusterTest(ContainerTest):
         wait_for("the repair", lambda: "repair: finished" in members[1].log())
         self.assert_whole(members)
 
-    def test_founds_only_with_all_members(self):
+    def test_bootstraps_only_with_all_members(self):
         members = [self.start_member(number) for number in range(2)]
         self.assert_waiting(members)
         self.start_member(2).await_page(health(2))
 
-    def test_founds_no_cluster_if_one_should_exist(self):
+    def test_bootstraps_no_cluster_if_one_should_exist(self):
         self.services = compose_services(ETCD_INITIAL_CLUSTER_STATE="existing")
         self.assert_waiting([self.start_member(number) for number in range(3)])
 

@@ -104,7 +104,7 @@ class ControlPlaneTest(ContainerTest):
         wait_for(f"{count} renewals", renewed)
 
     def assert_controllers_work(self, namespace):
-        """Applies the stateful set. Its pods must pass the strictest policy, and the scheduler must look at them."""
+        """Applies the StatefulSet. Its pods must pass the strictest policy, and the scheduler must look at them."""
         output(*self.kubectl, "create", "namespace", namespace)
         output(*self.kubectl, "label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
         output(*self.kubectl, "apply", "--namespace", namespace, "--filename", DEPLOY / "kubernetes/etcd.yaml")

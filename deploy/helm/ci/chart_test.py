@@ -108,7 +108,7 @@ class ExamplesTest(unittest.TestCase):
         urls = (f"http://r-etcd-{n}.r-etcd-headless.space.svc.cluster.local:2379" for n in range(5))
         self.assertIn(f"--endpoints={','.join(urls)}", arguments)
 
-    def test_members_that_expect_a_restore_never_found(self):
+    def test_members_that_expect_a_restore_never_bootstrap(self):
         for name, state in ("minimal", "new"), ("secrets", "existing"):
             self.assertEqual(example(name)["ConfigMap/r-etcd-members"]["data"]["ETCD_INITIAL_CLUSTER_STATE"], state)
 

@@ -17,7 +17,7 @@
   advice: only a lower replicaCount removes a member
 - values: [persistentVolumeClaimRetentionPolicy.whenScaled]
   accept: [Retain]
-  advice: a cluster that was shrunk while it was down needs the claims again; delete them by hand
+  advice: a cluster that was shrunk while it was down needs the PersistentVolumeClaims again; delete them by hand
 - values: [preUpgradeJob]
   advice: set hooks.*, or skip the job with --no-hooks
 - values: [podManagementPolicy]
@@ -93,4 +93,4 @@
   advice: put the objects into a parent chart
 - values: [extraVolumeClaimTemplates, hostAliases, runtimeClassName, schedulerName, shareProcessNamespace]
   accept: [false]
-  advice: patch the stateful set with a post-renderer
+  advice: patch the StatefulSet with a post-renderer

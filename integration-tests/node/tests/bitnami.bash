@@ -14,7 +14,7 @@ install_bitnami() {
     chroot "$root" /bin/busybox --install -s /bin
     archive "$root" "localhost/etcd:$2" '{"Env":["PATH=/bin"]}' | import_image -
     helm install "$RELEASE" /test/support/bitnami --set "generation=$1,image=localhost/etcd:$2" --server-side=false \
-        --values - <<<"$CROWDED"
+        --values - <<<"$SHARED_NODE"
     await_rollout
     log_in_as_root "$NAME"
     within 60 service_ctl user add "$login"
@@ -55,7 +55,7 @@ move() {
     ids=$(member_ids)
 
     follow "$page.3"
-    echo "$CROWDED" >>values.yaml
+    echo "$SHARED_NODE" >>values.yaml
     while_writing follow "$page".{4,5}
 
     [[ $(kubectl get pods --output 'jsonpath={.items[*].spec.containers[*].image}') != *localhost/etcd:* ]]

@@ -50,7 +50,7 @@ auth:
   peer: {secureTransport: true, useAutoTLS: true}
 resources: {limits: {memory: 512Mi}}
 minReadySeconds: 0
-$CROWDED
+$SHARED_NODE
 END
     follow 'With helm template.1'
     within 120 has_voters "$1"

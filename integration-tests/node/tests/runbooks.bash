@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Goal: the commands of deploy/kubernetes/README.md work, and the stateful set never founds a second cluster.
+# Goal: the commands of deploy/kubernetes/README.md work, and the StatefulSet never bootstraps a second cluster.
 # Method: they run as written, and one cluster goes through all sections.
 
 # shellcheck source=integration-tests/node/tests/support/stateful-set.bash

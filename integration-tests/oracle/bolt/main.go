@@ -3,7 +3,7 @@
 //	bolt make <kind> <file>   writes a file: plain, unlisted, small-pages, many-free, empty
 //	bolt check <file>         checks every page; prints a digest of all buckets and pairs
 //	bolt append <file>        writes to the file as an application would, then checks it
-//	bolt damage <file>        changes the last byte of the newest pair of etcd's bucket "key", as no disk error would: the file stays sound
+//	bolt damage <file>        changes the last byte of the newest pair of etcd's bucket "key", as no disk error would: the file stays intact
 //
 // The digest is SHA-256 over a walk in key order: for a pair "P", key, value; for a bucket "B", name, sequence, its content, "E";
 // keys and values with their length before them, all numbers big-endian with 8 bytes.

@@ -2,7 +2,7 @@
 //
 //	certificates SEED DIRECTORY
 //
-// It first writes sound.crt and sound.key, for the side that is not in question. Then it reads commands:
+// It first writes valid.crt and valid.key, for the side that is not in question. Then it reads commands:
 //
 //	next       writes the files of a case, and prints it as one line of JSON
 //	dial PORT  connects to that port on loopback, and presents the certificates of the case if they are asked for
@@ -54,9 +54,9 @@ func main() {
 	g := newGenerator(uint64(must(strconv.ParseInt(os.Args[1], 10, 64))))
 	directory := os.Args[2]
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(24 * time.Hour)}
-	template.Subject.CommonName = "sound"
-	write(directory, "sound.crt", encode(must(x509.CreateCertificate(nil, template, template, g.keys[5].Public(), g.keys[5]))))
-	write(directory, "sound.key", pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(g.keys[5]))}))
+	template.Subject.CommonName = "valid"
+	write(directory, "valid.crt", encode(must(x509.CreateCertificate(nil, template, template, g.keys[5].Public(), g.keys[5]))))
+	write(directory, "valid.key", pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(g.keys[5]))}))
 
 	var presenting *tls.Config
 	var server net.Listener
@@ -94,8 +94,8 @@ func judge(g *generator, made files, directory string, presenting *tls.Config, s
 		result.Host = choose(g, "dialled", []string{"127.0.0.1", "127.0.0.1", "::1", "a.test", "A.TEST.", "b.a.test", "etcd_1", "-a.test"})
 	}
 	verifying := transport.TLSInfo{
-		CertFile:      filepath.Join(directory, "sound.crt"),
-		KeyFile:       filepath.Join(directory, "sound.key"),
+		CertFile:      filepath.Join(directory, "valid.crt"),
+		KeyFile:       filepath.Join(directory, "valid.key"),
 		TrustedCAFile: write(directory, "ca.crt", encode(made.bundle...)),
 	}
 	if result.Revocations {

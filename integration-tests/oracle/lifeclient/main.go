@@ -198,7 +198,7 @@ func recordView(revision int64, view map[string]*mvccpb.KeyValue) {
 	record("view", revision, describe(ordered...))
 }
 
-// lock records a tenure only if the cluster confirms it at its end, because a session learns late of its expiry.
+// lock records a hold only if the cluster confirms it at its end, because a session learns late of its expiry.
 func (c client) lock(ctx context.Context) error {
 	session, err := concurrency.NewSession(c.Client, concurrency.WithTTL(ttlSeconds))
 	if err != nil {
@@ -221,7 +221,7 @@ func (c client) lock(ctx context.Context) error {
 	if !response.Succeeded {
 		return errors.New("the lock was lost")
 	}
-	record("tenure", begin, end, response.Responses[0].GetResponseRange().Kvs[0].CreateRevision)
+	record("hold", begin, end, response.Responses[0].GetResponseRange().Kvs[0].CreateRevision)
 	return nil
 }
 

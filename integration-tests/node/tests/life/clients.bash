@@ -37,7 +37,7 @@ start_clients() {
 # has_worked CLIENT LINES: whether the client has done each kind of work after so many lines of its history.
 has_worked() {
     local kind
-    for kind in write read event view tenure; do
+    for kind in write read event view hold; do
         grep --quiet "^$kind " < <(tail -n "+$(($2 + 1))" "$histories/$1") || { echo "no $kind" && return 1; }
     done
 }

@@ -1,4 +1,4 @@
-# The real etcd in a plain stateful set. Its TLS, resources, readiness probe, pause before a stop and disruption budget
+# The real etcd in a plain StatefulSet. Its TLS, resources, readiness probe, pause before a stop and disruption budget
 # equal those of the chart in this test. It takes no backups. life.bash sets the replicas and the list of members.
 apiVersion: v1
 kind: Service

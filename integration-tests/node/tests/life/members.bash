@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The pods of the stateful set, and the members in them. A member is named by its pod's ordinal.
+# The pods of the StatefulSet, and the members in them. A member is named by its pod's ordinal.
 # shellcheck disable=SC2154 # life.bash sets the size.
 
 members() {
@@ -49,7 +49,7 @@ evict() {
         kubectl create --raw "/api/v1/namespaces/default/pods/life-etcd-$1/eviction" -f -
 }
 
-# has_pods FILTER: whether the list of the stateful set's pods satisfies this filter of jq.
+# has_pods FILTER: whether the list of the StatefulSet's pods satisfies this filter of jq.
 has_pods() {
     kubectl get pods --selector "$PODS,statefulset.kubernetes.io/pod-name" --output json |
         jq --exit-status ".items | $1" >/dev/null

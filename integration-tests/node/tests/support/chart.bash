@@ -13,7 +13,7 @@ python3 -B "$CHECKOUT/integration-tests/image/pages.py" "$CHART/README.md" "$scr
 
 # Values for members that share two cores with each other and with Kubernetes.
 # shellcheck disable=SC2034 # The tests use it.
-CROWDED='extraEnvVars:
+SHARED_NODE='extraEnvVars:
   - {name: ETCD_BCRYPT_COST, value: "4"}
   - {name: ETCD_HEARTBEAT_INTERVAL, value: "500"}
   - {name: ETCD_ELECTION_TIMEOUT, value: "2500"}'

@@ -195,7 +195,7 @@ class BoltDamageTest {
     @Test
     void shouldAcceptWhatTheOtherCasesBreak() throws IOException {
         Pages pages = new Pages(6, -1).branch(2, "ac", 3, 4).leaf(3, "ab").leaf(4, "cd");
-        assertThat(isRefused(file("sound", pages.array()))).isFalse();
+        assertThat(isRefused(file("intact", pages.array()))).isFalse();
         Pages nested = new Pages(5, -1).buckets(2, "xy", 3, 4).leaf(3, "ab").leaf(4, "cd");
         assertThat(isRefused(file("nested", nested.array()))).isFalse();
     }

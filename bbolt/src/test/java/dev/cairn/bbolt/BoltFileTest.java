@@ -73,7 +73,7 @@ class BoltFileTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void shouldOpenWithOneSoundMeta(int broken) throws IOException {
+    void shouldOpenWithOneIntactMeta(int broken) throws IOException {
         for (String name : new String[] {"plain", "small-pages"}) {
             Path path = Bolts.golden(temp, name);
             int pageSize = name.equals("plain") ? PAGE : 1024;
@@ -87,7 +87,7 @@ class BoltFileTest {
     }
 
     @Test
-    void shouldRefuseAFileWithoutASoundMeta() throws IOException {
+    void shouldRefuseAFileWithoutAnIntactMeta() throws IOException {
         Path path = Bolts.golden(temp, "plain");
         Bolts.patch(path, 20, ByteBuffer.wrap(new byte[] {77}));
         Bolts.patch(path, PAGE + 20, ByteBuffer.wrap(new byte[] {77}));

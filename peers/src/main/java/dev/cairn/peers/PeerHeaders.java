@@ -111,7 +111,7 @@ final class PeerHeaders {
         return true;
     }
 
-    /** Whether the sender of these headers was removed, and not a member with its ID in another founding. */
+    /** Whether the sender of these headers was removed, and not a member with its ID in another bootstrap. */
     static boolean isFromRemovedMember(HttpHeaders headers, RaftHost host) {
         String ids = headers.get(DIRECTORIES);
         return host.isRemoved(memberId(headers.get(FROM))) && (ids == null || !host.isForeign(ids));

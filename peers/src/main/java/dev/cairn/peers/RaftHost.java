@@ -40,7 +40,9 @@ public interface RaftHost {
         return true;
     }
 
-    /** Whether these {@link #directoryIds} are from another founding of a cluster with the same ID. Changes nothing. */
+    /**
+     * Whether these {@link #directoryIds} are from another bootstrap of a cluster with the same ID. Changes nothing.
+     */
     default boolean isForeign(String directoryIds) {
         return false;
     }

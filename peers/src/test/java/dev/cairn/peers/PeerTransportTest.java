@@ -428,7 +428,7 @@ class PeerTransportTest {
     }
 
     @Test
-    void shouldNotTellAMemberOfAnotherFoundingThatItWasRemoved() {
+    void shouldNotTellAMemberOfAnotherBootstrapThatItWasRemoved() {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B)) {
             a.directoryIds = "of a";

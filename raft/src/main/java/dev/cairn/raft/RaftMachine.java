@@ -329,9 +329,9 @@ final class RaftMachine {
      * Commits all membership changes in the log but the last one, so that this node campaigns with a configuration that
      * is at most one change behind its log. Only the quorums of neighbouring configurations are sure to overlap.
      *
-     * <p>A leader proposes a change only after it has applied all earlier ones, so the second of two changes proves that
-     * the first is committed. The commit index that arrives with the second says so too, but a crash can tear a write
-     * between its entries and its hard state:
+     * <p>A leader proposes a change only after it has applied all earlier ones, so the second of two changes proves
+     * that the first is committed. The commit index that arrives with the second says so too, but a crash can tear a
+     * write between its entries and its hard state:
      *
      * <pre>
      *   index        7         8         9
@@ -340,12 +340,12 @@ final class RaftMachine {
      *   commit index 7 on disk, 8 in the hard state that was lost
      * </pre>
      *
-     * <p>With the voters of index 7, members 2 and 3 would elect a leader, while 1, 4 and 5 commit entries without them.
-     * A node cannot just refuse to campaign until a leader tells it the commit index: if it has the longest log, there
-     * may never be a leader.
+     * <p>With the voters of index 7, members 2 and 3 would elect a leader, while 1, 4 and 5 commit entries without
+     * them. A node cannot just refuse to campaign until a leader tells it the commit index: if it has the longest log,
+     * there may never be a leader.
      */
     private void commitSupersededConfChanges() {
-        // Founders write the first changes all at once, and a part of them is no configuration of the group.
+        // Initial members write the first changes all at once, and a part of them is no configuration of the group.
         if (log.committed() == 0 || config.disableConfChangeValidation()) {
             return;
         }

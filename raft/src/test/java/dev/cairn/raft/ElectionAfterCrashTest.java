@@ -34,7 +34,7 @@ class ElectionAfterCrashTest {
 
     @Test
     void shouldAskForVotesOnlyWhenTermVoteAndEntriesAreDurable() {
-        found(ConfState.ofVoters(1, 2, 3));
+        bootstrap(ConfState.ofVoters(1, 2, 3));
         start(config().preVote(false));
         diskHangs = true;
         step(from(2, MessageType.APP, 1).log(1, 1).entries(List.of(put(1, 2))));
@@ -51,7 +51,7 @@ class ElectionAfterCrashTest {
 
     @Test
     void shouldHoldBackVoteRequestsInSynchronousModeToo() {
-        found(ConfState.ofVoters(1, 2, 3));
+        bootstrap(ConfState.ofVoters(1, 2, 3));
         node = new RaftNode(config().asyncStorageWrites(false).preVote(false).build());
         node.campaign();
 
@@ -65,7 +65,7 @@ class ElectionAfterCrashTest {
 
     @Test
     void shouldCountOnlyPreVotesForTheNextTerm() {
-        found(ConfState.ofVoters(1, 2, 3));
+        bootstrap(ConfState.ofVoters(1, 2, 3));
         disk.setHardState(new HardState(2, 0, 1));
         start(config());
         campaign();
@@ -81,7 +81,7 @@ class ElectionAfterCrashTest {
 
     @Test
     void shouldApplyAllButTheLastMembershipChangeBeforeItCampaigns() {
-        found(ConfState.ofVoters(1, 2, 3));
+        bootstrap(ConfState.ofVoters(1, 2, 3));
         disk.append(List.of(add(1, 2, 4), put(1, 3), add(1, 4, 5), put(1, 5)));
         start(config().preVote(false));
 
@@ -101,7 +101,7 @@ class ElectionAfterCrashTest {
     /** A leader that runs etcd may have lost its own commit index. */
     @Test
     void shouldNotTakeOverWithTwoChangesFromALeaderThatHasCommittedNeither() {
-        found(ConfState.ofVoters(1, 2, 3));
+        bootstrap(ConfState.ofVoters(1, 2, 3));
         start(config());
         step(from(2, MessageType.APP, 2).log(1, 1).commit(1).entries(List.of(add(1, 2, 4), add(1, 3, 5))));
 
@@ -112,7 +112,7 @@ class ElectionAfterCrashTest {
 
     @Test
     void shouldCampaignAtOnceWithOneUncommittedChange() {
-        found(ConfState.ofVoters(1, 2, 3));
+        bootstrap(ConfState.ofVoters(1, 2, 3));
         disk.append(List.of(add(1, 2, 4), put(1, 3)));
         start(config());
 
@@ -123,7 +123,7 @@ class ElectionAfterCrashTest {
 
     @Test
     void shouldCampaignAsALearnerWhosePromotionIsFollowedByAnotherChange() {
-        found(new ConfState(IdSet.of(2, 3), IdSet.of(1), IdSet.EMPTY, IdSet.EMPTY, false));
+        bootstrap(new ConfState(IdSet.of(2, 3), IdSet.of(1), IdSet.EMPTY, IdSet.EMPTY, false));
         disk.append(List.of(add(1, 2, 1), add(1, 3, 4)));
         start(config());
 
@@ -136,7 +136,7 @@ class ElectionAfterCrashTest {
 
     @Test
     void shouldNotReportChangesOfALostTermAsCommittedToAnEarlierLeader() {
-        found(ConfState.ofVoters(1, 2, 3));
+        bootstrap(ConfState.ofVoters(1, 2, 3));
         disk.append(List.of(add(3, 2, 4), add(3, 3, 5)));
         start(config());
         campaign();
@@ -148,7 +148,7 @@ class ElectionAfterCrashTest {
     }
 
     @Test
-    void shouldNotLeadAloneAfterATornWriteOfTheFoundingEntries() {
+    void shouldNotLeadAloneAfterATornWriteOfTheBootstrapEntries() {
         disk.append(List.of(add(1, 1, 1), add(1, 2, 2)));
         start(config());
 
@@ -161,7 +161,7 @@ class ElectionAfterCrashTest {
 
     @Test
     void shouldInferNoCommitIfLeadersAcceptSeveralChangesAtOnce() {
-        found(ConfState.ofVoters(1, 2, 3));
+        bootstrap(ConfState.ofVoters(1, 2, 3));
         disk.append(List.of(add(1, 2, 4), add(1, 3, 5)));
         start(config().disableConfChangeValidation(true));
 
@@ -169,7 +169,7 @@ class ElectionAfterCrashTest {
         assertThat(node.status().hardState().commit()).isEqualTo(1);
     }
 
-    private void found(ConfState members) {
+    private void bootstrap(ConfState members) {
         disk.applySnapshot(new Snapshot(ByteString.EMPTY, new SnapshotMetadata(members, 1, 1)));
         disk.setHardState(new HardState(1, 0, 1));
     }

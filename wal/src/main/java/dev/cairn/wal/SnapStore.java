@@ -94,9 +94,9 @@ public final class SnapStore {
     public List<Path> unreadable() throws IOException {
         List<Path> found = new ArrayList<>();
         for (Path file : snapshots()) {
-            boolean sound = Files.size(file) <= SnapFormat.SNAP_BYTES_MAX
+            boolean intact = Files.size(file) <= SnapFormat.SNAP_BYTES_MAX
                     && SnapFormat.decode(Files.readAllBytes(file)).isPresent();
-            if (!sound) {
+            if (!intact) {
                 found.add(file);
             }
         }

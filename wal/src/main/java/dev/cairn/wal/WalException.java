@@ -16,7 +16,7 @@ public abstract sealed class WalException extends IOException {
         super(message, cause);
     }
 
-    /** What is missing or wrong in the files of the log, without advice; null if they may be sound. */
+    /** What is missing or wrong in the files of the log, without advice; null if they may be intact. */
     public final @Nullable String damage() {
         return this instanceof Locked || this instanceof Torn || this instanceof Poisoned ? null : super.getMessage();
     }

@@ -36,11 +36,11 @@ class WalGapTest {
     @Test
     void shouldAcceptAGapAtTheBeginningOnlyIfItsSnapshotFollows() throws IOException {
         SnapshotMetadata before = new SnapshotMetadata(ConfState.EMPTY, 10, 1);
-        Path sound = logFromEntry11("sound", before);
+        Path intact = logFromEntry11("intact", before);
         Path damaged = logFromEntry11("damaged", new SnapshotMetadata(ConfState.EMPTY, 11, 1));
 
-        assertThat(WalReader.newestSnapshot(sound)).contains(before);
-        assertThat(Logs.read(sound, 10, 1).entries()).hasSize(1);
+        assertThat(WalReader.newestSnapshot(intact)).contains(before);
+        assertThat(Logs.read(intact, 10, 1).entries()).hasSize(1);
         assertThatThrownBy(() -> WalReader.newestSnapshot(damaged)).hasMessageContaining("entry 11 follows entry 0");
     }
 

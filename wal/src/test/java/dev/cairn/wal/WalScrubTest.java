@@ -90,13 +90,13 @@ class WalScrubTest {
             }
             for (WalSegmentName name : WalDirectory.segments(log)) {
                 Path file = log.resolve(name.fileName());
-                byte[] sound = Files.readAllBytes(file);
-                int end = name.sequence() == 0 ? sound.length : (int) wal.end();
+                byte[] intact = Files.readAllBytes(file);
+                int end = name.sequence() == 0 ? intact.length : (int) wal.end();
                 for (int at = 0; at < end; at++) {
                     // Zeros may be padding, which no reader looks at.
-                    if (sound[at] != 0) {
-                        assertFound(wal, file, sound, at, new byte[] {(byte) (sound[at] ^ 1)});
-                        assertFound(wal, file, sound, at, new byte[end - at]);
+                    if (intact[at] != 0) {
+                        assertFound(wal, file, intact, at, new byte[] {(byte) (intact[at] ^ 1)});
+                        assertFound(wal, file, intact, at, new byte[end - at]);
                     }
                 }
             }
@@ -106,12 +106,12 @@ class WalScrubTest {
         }
     }
 
-    private static void assertFound(WalWriter wal, Path file, byte[] sound, int at, byte[] damage) throws IOException {
+    private static void assertFound(WalWriter wal, Path file, byte[] intact, int at, byte[] damage) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.write(ByteBuffer.wrap(damage), at);
             assertThatThrownBy(() -> scrub(wal), "%d bytes at %d of %s", damage.length, at, file)
                     .isInstanceOf(WalException.Damaged.class);
-            channel.write(ByteBuffer.wrap(sound, at, damage.length), at);
+            channel.write(ByteBuffer.wrap(intact, at, damage.length), at);
         }
     }
 

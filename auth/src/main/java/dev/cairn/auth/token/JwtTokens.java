@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The revision is the auth revision at which the token was created. Members share the key and do not store tokens.
  * Any change of users or permissions makes all tokens outdated.
  *
- * <p>A restore takes the auth revision back, so the same number can stand for other users and passwords. The founding
+ * <p>A restore takes the auth revision back, so the same number can stand for other users and passwords. The bootstrap
  * ID of the cluster tells the two apart. etcd ignores this claim, and neither etcd nor other signers set it.
  *
  * <p>Immutable and thread-safe; signing takes up to a millisecond on the caller's thread.
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class JwtTokens {
     private static final String USERNAME = "username";
     private static final String REVISION = "revision";
-    private static final String FOUNDING = "founding";
+    private static final String BOOTSTRAP_ID = "founding";
     private static final String EXPIRES = "exp";
     private static final String NOT_BEFORE = "nbf";
 
@@ -121,7 +121,7 @@ public final class JwtTokens {
         }
     }
 
-    /** Creates a token that names no founding, as etcd does. */
+    /** Creates a token that names no bootstrap, as etcd does. */
     public String assign(AuthInfo who, long nowEpochSeconds) throws AuthException {
         return assign(who, 0, nowEpochSeconds);
     }
@@ -129,11 +129,11 @@ public final class JwtTokens {
     /**
      * Creates a token.
      *
-     * @param founding the founding ID of the cluster; 0 if it has none
+     * @param bootstrapId the bootstrap ID of the cluster; 0 if it has none
      * @param nowEpochSeconds the wall clock, which must be roughly the same on all members
      * @throws AuthException TOKEN_VERIFY_ONLY
      */
-    public String assign(AuthInfo who, long founding, long nowEpochSeconds) throws AuthException {
+    public String assign(AuthInfo who, long bootstrapId, long nowEpochSeconds) throws AuthException {
         if (!canSign) {
             throw new AuthException(AuthError.TOKEN_VERIFY_ONLY);
         }
@@ -141,8 +141,8 @@ public final class JwtTokens {
         claims.put(USERNAME, who.username());
         claims.put(REVISION, who.revision());
         claims.put(EXPIRES, nowEpochSeconds + ttlSeconds);
-        if (founding != 0) {
-            claims.put(FOUNDING, Long.toHexString(founding));
+        if (bootstrapId != 0) {
+            claims.put(BOOTSTRAP_ID, Long.toHexString(bootstrapId));
         }
         JWSObject token = new JWSObject(header, new Payload(claims));
         try {
@@ -154,18 +154,18 @@ public final class JwtTokens {
         return token.serialize();
     }
 
-    /** Like {@link #identityOf(String, long, long)}, for a token of any founding. */
+    /** Like {@link #identityOf(String, long, long)}, for a token of any bootstrap. */
     public @Nullable AuthInfo identityOf(String token, long nowEpochSeconds) {
         return identityOf(token, 0, nowEpochSeconds);
     }
 
     /**
-     * The user and the auth revision of a token; null when the token is malformed, expired, of another founding or not
+     * The user and the auth revision of a token; null when the token is malformed, expired, of another bootstrap or not
      * signed with the configured key.
      *
-     * @param founding the founding ID of the cluster; 0 if this member knows none
+     * @param bootstrapId the bootstrap ID of the cluster; 0 if this member knows none
      */
-    public @Nullable AuthInfo identityOf(String token, long founding, long nowEpochSeconds) {
+    public @Nullable AuthInfo identityOf(String token, long bootstrapId, long nowEpochSeconds) {
         try {
             JWSObject parsed = JWSObject.parse(token);
             // Only the configured algorithm is accepted: the token must not choose how it is verified.
@@ -180,8 +180,8 @@ public final class JwtTokens {
                 return null;
             }
             // The other claims are optional, since the token may have been signed by another program with the same key.
-            Object issuedIn = claims.get(FOUNDING);
-            if (issuedIn != null && founding != 0 && !issuedIn.equals(Long.toHexString(founding))) {
+            Object issuedIn = claims.get(BOOTSTRAP_ID);
+            if (issuedIn != null && bootstrapId != 0 && !issuedIn.equals(Long.toHexString(bootstrapId))) {
                 return null;
             }
             Object expires = claims.get(EXPIRES);

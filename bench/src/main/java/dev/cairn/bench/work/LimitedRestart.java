@@ -27,7 +27,7 @@ record LimitedRestart(Heading heading) implements Workload {
     private static final long WRITE_PAUSE_MILLIS = 50;
     private static final long PROBE_PAUSE_MILLIS = 200;
 
-    /** An estimate for the founding and the restarts; the mean of both servers. */
+    /** An estimate for the bootstrap and the restarts; the mean of both servers. */
     private static final double STARTS_SECONDS = 30;
 
     static Target[] allTargets() {

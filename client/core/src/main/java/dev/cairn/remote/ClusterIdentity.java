@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  *   <li>Most of those endpoints that are not known as strays vote for it.
  *   <li>An endpoint that has served the client's cluster votes for it, its revision is above all that the client has
  *       seen, and the client's cluster answers nowhere. This is a recovery on one member. A member that has lost its
- *       data and founded an empty cluster fails the test of the revision.
+ *       data and bootstrapped an empty cluster fails the test of the revision.
  * </ol>
  */
 final class ClusterIdentity {

@@ -244,7 +244,9 @@ final class TransportSimulation {
         IntStream.range(0, size).forEach(i -> members.set(i, new SimMember(network, store)));
     }
 
-    /** A member loses its data and founds a cluster alone. Behind a balancer, that could be all that a client sees. */
+    /**
+     * A member loses its data and bootstraps a cluster alone. Behind a balancer, that could be all that a client sees.
+     */
     private void wipe() {
         if (topology != Topology.BALANCER && size == MEMBERS) {
             original = false;

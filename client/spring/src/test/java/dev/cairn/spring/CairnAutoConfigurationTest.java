@@ -166,13 +166,13 @@ class CairnAutoConfigurationTest {
     @Test
     void shouldReportTheFailureOfARemovedNode() throws Exception {
         URI first = freeUri();
-        try (EtcdNode founder = EtcdNode.builder()
+        try (EtcdNode initialMember = EtcdNode.builder()
                 .name("a")
                 .dataDirectory(directory.resolve("a"))
                 .peerUri(first)
                 .start()) {
             URI second = freeUri();
-            long id = founder.addLearner(second);
+            long id = initialMember.addLearner(second);
             embedded()
                     .withPropertyValues(
                             "cairn.node.name=b",
@@ -180,7 +180,7 @@ class CairnAutoConfigurationTest {
                             "cairn.node.options.initial-cluster-state=existing")
                     .run(context -> {
                         awaitStatus(context, Status.UP);
-                        founder.removeMember(id);
+                        initialMember.removeMember(id);
 
                         await().until(() -> health(context).getDetails().containsKey("error"));
                         assertThat(health(context).getStatus()).isEqualTo(Status.DOWN);

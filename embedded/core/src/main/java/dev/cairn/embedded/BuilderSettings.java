@@ -54,11 +54,11 @@ record BuilderSettings(
         if (!hasOutsidePeers()) {
             flags.put("listen-peer-urls", MemberOptions.scheme(flags, "peer-") + "127.0.0.1:" + freePort.getAsInt());
             flags.put("initial-advertise-peer-urls", peerUrl(member));
-            StringJoiner founders = new StringJoiner(",");
+            StringJoiner initialMembers = new StringJoiner(",");
             for (int each = 0; each < options.size(); each++) {
-                founders.add(name(each) + "=" + peerUrl(each));
+                initialMembers.add(name(each) + "=" + peerUrl(each));
             }
-            flags.put("initial-cluster", founders.toString());
+            flags.put("initial-cluster", initialMembers.toString());
             // The seed decides who campaigns first.
             flags.putIfAbsent("initial-election-tick-advance", "false");
         }

@@ -203,9 +203,9 @@ public final class EtcdNode implements AutoCloseable {
         }
 
         /**
-         * Names the founders of the cluster with their peer URIs, including this member. It listens at its own URI; for
-         * a host name, on all addresses. Later starts take the other members from the data directory. Without this or
-         * {@link #peerUri}, the member is alone and has no peer port.
+         * Names the initial members of the cluster with their peer URIs, including this member. It listens at its own
+         * URI; for a host name, on all addresses. Later starts take the other members from the data directory. Without
+         * this or {@link #peerUri}, the member is alone and has no peer port.
          */
         public Builder cluster(Map<String, URI> peers) {
             return cluster(new TreeMap<>(peers)
@@ -287,7 +287,7 @@ public final class EtcdNode implements AutoCloseable {
 
         /**
          * With {@link #autoRepair}, lets a member whose directory is empty replace itself too. Use it only if the
-         * application cannot start without its volume, as with a volume claim in Kubernetes.
+         * application cannot start without its volume, as with a PersistentVolumeClaim in Kubernetes.
          */
         public Builder repairEmptyDataDir(boolean enabled) {
             return option("repair-empty-data-dir", Boolean.toString(enabled));

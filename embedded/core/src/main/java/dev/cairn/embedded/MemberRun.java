@@ -138,7 +138,7 @@ final class MemberRun {
     }
 
     /**
-     * A member that was founded alone, without a peer URL, takes the one that it has now. Others could not join it
+     * A member that was bootstrapped alone, without a peer URL, takes the one that it has now. Others could not join it
      * otherwise. After a failure the member ends, and the future does not complete.
      */
     private CompletableFuture<Void> adoptPeerUrls(ServerConfig config) {

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /** The configuration that follows from the builder of an {@link EtcdNode}. Stateless. */
 final class NodeSettings {
-    /** A member without a client URL counts as one that has never started, and could found its cluster again. */
+    /** A member without a client URL counts as one that has never started, and could bootstrap its cluster again. */
     private static final String NO_CLIENT_PORT = "http://no-client-port.invalid:2379";
 
     /** Stands in for a port that is never opened, so that its TLS options pass the validation. */

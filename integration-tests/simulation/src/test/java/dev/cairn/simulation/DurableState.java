@@ -75,7 +75,7 @@ final class DurableState {
             changes.tailSet(first).clear();
             for (Entry entry : entries) {
                 terms.put(entry.index(), entry.term());
-                // The entries of term 1 found the cluster.
+                // The entries of term 1 bootstrap the cluster.
                 if (entry.type() != EntryType.NORMAL && entry.term() > 1) {
                     if (!changes.isEmpty() && changes.last() > invariants.committedIndex()) {
                         throw new AssertionError("configuration: the change at index " + entry.index()

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Goal: a member whose history differs stops within two seconds, and is replaced only if it cannot have the only copy
- * of a write. That sound members never stop is checked in all other simulations, by {@link SimReports}.
+ * of a write. That healthy members never stop is checked in all other simulations, by {@link SimReports}.
  *
  * <p>Method: {@link HistoryRun}.
  */

@@ -77,21 +77,22 @@ final class HistoryRun {
         repairs = random.nextBoolean();
         Losses losses = new Losses(random.nextInt(3) == 0 ? 5 : 3, false, false, true);
         Options options = Options.forMishaps(random, losses);
-        List<Member> founders = new ArrayList<>();
+        List<Member> initialMembers = new ArrayList<>();
         for (int i = 1; i <= losses.voters(); i++) {
-            founders.add(Simulation.member("m" + i, false));
+            initialMembers.add(Simulation.member("m" + i, false));
         }
-        founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
+        initialMembers.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
         long clusterId =
-                MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
-        World world = World.ofMishaps(scheduler, options, PlantedBug.NONE, founders, losses, false);
-        for (Member founder : founders) {
+                MemberIdentity.clusterId(initialMembers.stream().map(Member::id).toList());
+        World world = World.ofMishaps(scheduler, options, PlantedBug.NONE, initialMembers, losses, false);
+        for (Member initialMember : initialMembers) {
             machines.add(new SimMember(
                     world,
                     clusterId,
-                    founder,
+                    initialMember,
                     options.config(
-                            Options.repairFlags(repairs, true, founder.name(), founder, founders), scheduler.random()),
+                            Options.repairFlags(repairs, true, initialMember.name(), initialMember, initialMembers),
+                            scheduler.random()),
                     new VirtualClock(scheduler::now, 1, 0),
                     scheduler.random().split(),
                     () -> 1_000_000));

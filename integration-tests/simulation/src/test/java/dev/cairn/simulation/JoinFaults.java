@@ -20,7 +20,7 @@ final class JoinFaults implements MembershipFaults {
     private static final long MILLISECOND = 1_000_000L;
     private static final long SECOND = 1_000_000_000L;
     private static final long POLL_NANOS = 50 * MILLISECOND;
-    private static final long FOUNDING_NANOS_MAX = 20 * SECOND;
+    private static final long BOOTSTRAP_NANOS_MAX = 20 * SECOND;
 
     private final Simulation simulation;
     private final World world;
@@ -80,10 +80,10 @@ final class JoinFaults implements MembershipFaults {
             stranger.start();
         }
         set.install();
-        long deadline = scheduler.now() + FOUNDING_NANOS_MAX;
-        while (plan.founding() == Joins.Founding.CALM && !world.clusters().hasServed()) {
+        long deadline = scheduler.now() + BOOTSTRAP_NANOS_MAX;
+        while (plan.bootstrap() == Joins.Bootstrap.CALM && !world.clusters().hasServed()) {
             if (scheduler.now() > deadline) {
-                throw new AssertionError("liveness: no cluster is founded, although there are no faults");
+                throw new AssertionError("liveness: no cluster is bootstrapped, although there are no faults");
             }
             scheduler.runUntil(scheduler.now() + POLL_NANOS);
         }
@@ -93,8 +93,8 @@ final class JoinFaults implements MembershipFaults {
     public void start() {
         round++;
         world.network().delayCalls(plan.lateCallsPerMille());
-        if (plan.founding() == Joins.Founding.RESIZED && !world.clusters().hasServed()) {
-            disturbFounding();
+        if (plan.bootstrap() == Joins.Bootstrap.RESIZED && !world.clusters().hasServed()) {
+            disturbBootstrap();
         } else {
             when(world.clusters()::hasServed, () -> later(random.nextLong(4 * SECOND), this::resize));
         }
@@ -124,8 +124,8 @@ final class JoinFaults implements MembershipFaults {
         });
     }
 
-    /** Changes the size before anybody founds, or when some have founded and the first machine has not yet. */
-    private void disturbFounding() {
+    /** Changes the size before anybody bootstraps, or when some have bootstrapped and the first machine has not yet. */
+    private void disturbBootstrap() {
         if (random.nextInt(3) == 0) {
             resize();
             return;
@@ -213,7 +213,7 @@ final class JoinFaults implements MembershipFaults {
 
     private boolean mayLose(SimMember victim) {
         if (plan.beyondQuorum()) {
-            // Without any data, the members would be right to found a new cluster.
+            // Without any data, the members would be right to bootstrap a new cluster.
             return set.listed().stream().limit(set.staying()).anyMatch(other -> other != victim && other.isWhole());
         }
         // The members that run may all be out of date: one that was removed while it was down still counts itself.
@@ -254,8 +254,8 @@ final class JoinFaults implements MembershipFaults {
      * A voter is gone if its volume is lost. It is also gone if it has learnt of its removal, and the only other voter
      * has crashed before it could acknowledge that. An acknowledged removal that is forgotten is no excuse.
      *
-     * <p>After the loss of a voter, a founder that has never run does not count either. It has no data, and starts only
-     * if all its peers can confirm that it has never voted.
+     * <p>After the loss of a voter, an initial member that has never run does not count either. It has no data, and
+     * starts only if all its peers can confirm that it has never voted.
      */
     @Override
     public boolean isBeyondQuorum() {
@@ -278,7 +278,7 @@ final class JoinFaults implements MembershipFaults {
     /** Makes the checks that are left for the end of a run. This stops the machines. */
     Outcome finish() {
         for (SimMember machine : set.machines()) {
-            machine.bootstrap().checkFoundings();
+            machine.bootstrap().checkBootstrapIds();
         }
         int setAside = 0;
         for (SimMember machine : set.machines()) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Goal: no acknowledged write is lost when disks are emptied, restored or damaged, and the cluster is whole again
- * wherever a quorum of sound members has remained.
+ * wherever a quorum of healthy members has remained.
  *
  * <p>Method: simulated clusters with {@link Losses}, with the same options as {@link SimulationTest}.
  */

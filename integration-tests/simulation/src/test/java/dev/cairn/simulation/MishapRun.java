@@ -53,14 +53,14 @@ final class MishapRun {
     private final long clusterId;
     private final List<Mishap> mishaps;
     private final List<SimMember> machines = new ArrayList<>();
-    private final List<Member> founders = new ArrayList<>();
+    private final List<Member> initialMembers = new ArrayList<>();
 
     /** In place of a second mishap, nobody can dial the peer URL of the machine that finds damage. */
     private final List<SimMember> undialled;
 
     private int outageSeconds;
 
-    /** How many different lists of members the serving voters of one founding have at the end. */
+    /** How many different lists of members the serving voters of one bootstrap have at the end. */
     private long memberships;
 
     /** Whether a mishap has come while a voter was under repair, and so had no vote. */
@@ -134,7 +134,8 @@ final class MishapRun {
     }
 
     private boolean everReplaced() {
-        return founders.stream().anyMatch(founder -> world.clusters().serving().isRemoved(founder.id()));
+        return initialMembers.stream()
+                .anyMatch(initialMember -> world.clusters().serving().isRemoved(initialMember.id()));
     }
 
     private MishapRun(long seed, int schedule, boolean repairs, PlantedBug bug) {
@@ -148,18 +149,19 @@ final class MishapRun {
         mishaps = blocked ? List.of(first) : List.of(first, second);
         options = Options.forMishaps(plan, losses);
         for (int i = 1; i <= losses.voters(); i++) {
-            founders.add(Simulation.member("m" + i, false));
+            initialMembers.add(Simulation.member("m" + i, false));
         }
-        founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
-        clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
-        world = World.ofMishaps(scheduler, options, bug, founders, losses, keepsRaftsAssumptions());
-        founders.forEach(founder -> machines.add(machine(founder, founder.name())));
+        initialMembers.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
+        clusterId =
+                MemberIdentity.clusterId(initialMembers.stream().map(Member::id).toList());
+        world = World.ofMishaps(scheduler, options, bug, initialMembers, losses, keepsRaftsAssumptions());
+        initialMembers.forEach(initialMember -> machines.add(machine(initialMember, initialMember.name())));
         undialled = blocked
                 ? List.of(machines.get(first.machines().get(first.machines().size() - 1)))
                 : List.of();
     }
 
-    /** Two lost disks can be a quorum, which founds another cluster. */
+    /** Two lost disks can be a quorum, which bootstraps another cluster. */
     private boolean keepsRaftsAssumptions() {
         return mishaps.stream().allMatch(mishap -> mishap.kind().keepsRaftsAssumptions())
                 && !mishaps.stream().allMatch(mishap -> mishap.kind() == Mishap.Kind.DISK_LOST);
@@ -171,7 +173,7 @@ final class MishapRun {
                 clusterId,
                 member,
                 options.config(
-                        Options.repairFlags(repairs, !has(Mishap.Kind.VOLUMES_MISSING), name, member, founders),
+                        Options.repairFlags(repairs, !has(Mishap.Kind.VOLUMES_MISSING), name, member, initialMembers),
                         scheduler.random()),
                 new VirtualClock(scheduler::now, 1, 0),
                 scheduler.random().split(),
@@ -190,10 +192,10 @@ final class MishapRun {
         }
         await(() -> {
             machines.forEach(machine ->
-                    process(machine).transferLeadership(founders.get(0).id()));
+                    process(machine).transferLeadership(initialMembers.get(0).id()));
             return machines.stream()
-                    .allMatch(machine ->
-                            process(machine).status.leader() == founders.get(0).id());
+                    .allMatch(machine -> process(machine).status.leader()
+                            == initialMembers.get(0).id());
         });
         // Longer than any flush interval, so that a backup of a volume has the last write.
         scheduler.runUntil(scheduler.now() + 3 * SECOND);
@@ -247,7 +249,7 @@ final class MishapRun {
             case DISK_LOST -> at(begin, mishap, one.volume()::empty);
             case OLDER_COPY -> at(begin, mishap, () -> one.volume().mount(older.get(machines.indexOf(one))));
             case TWIN -> {
-                Member real = founders.get(machines.indexOf(one));
+                Member real = initialMembers.get(machines.indexOf(one));
                 at(begin, mishap, () -> machine(real, real.name()).start());
                 at(end, mishap, () -> one.crashFor(5 * SECOND));
             }
@@ -255,7 +257,7 @@ final class MishapRun {
                 SimStorage backup = one.volume().copy();
                 List<SimMember> others = machines.stream()
                         .filter(machine -> machine != one)
-                        .limit(founders.size() - 1)
+                        .limit(initialMembers.size() - 1)
                         .toList();
                 at(
                         begin,
@@ -281,7 +283,7 @@ final class MishapRun {
     private void at(int seconds, Mishap mishap, Runnable event) {
         scheduler.after(seconds * SECOND, "mishap", () -> {
             scheduler.note("mishap: " + mishap);
-            interrupted |= machines.subList(0, founders.size()).stream()
+            interrupted |= machines.subList(0, initialMembers.size()).stream()
                     .anyMatch(machine -> world.clusters().serving().isRemoved(machine.id())
                             || (machine.id() != machine.address() && !machine.isWhole()));
             healed |= !interrupted && everReplaced() && mishap.equals(later().get(0));
@@ -309,7 +311,7 @@ final class MishapRun {
 
     /** Gives every store one more revision, past the log, in which the leader has another value. */
     private void diverge() {
-        for (SimMember machine : machines.subList(0, founders.size())) {
+        for (SimMember machine : machines.subList(0, initialMembers.size())) {
             MvccStore store = process(machine).store;
             try {
                 store.put(PutRequest.newBuilder()

@@ -26,7 +26,7 @@ class MishapsTest {
         }
         // These have failed: a restored member beside an empty cluster, an older copy that a quorum needs, a late
         // volume beside a leader that differs, a late volume that was restored just before, two damaged voters
-        // that fail to send a learner the store, a member whose ID was removed in another founding, an idle twin,
+        // that fail to send a learner the store, a member whose ID was removed in another bootstrap, an idle twin,
         // and a follower that rejects an entry which it has acknowledged.
         LongStream found = LongStream.of(
                 270136349926146L,

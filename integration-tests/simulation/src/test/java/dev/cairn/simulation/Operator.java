@@ -22,15 +22,15 @@ final class Operator {
         /** A member that is not listed was added after the last trim. */
         TRIM,
         /**
-         * A member belongs to a cluster that never had a quorum. The others have founded another one, or all that had
-         * its first entries are gone.
+         * A member belongs to a cluster that never had a quorum. The others have bootstrapped another one, or all that
+         * had its first entries are gone.
          */
         DELETE_VOLUME,
         /** A member has recognized that its volume is a copy from before the cluster grew. */
         DELETE_COPY,
         /**
-         * The others need a machine that is no longer listed. It has joined after the trim, may have founded, or has
-         * the only data.
+         * The others need a machine that is no longer listed. It has joined after the trim, may have bootstrapped, or
+         * has the only data.
          */
         GROW_AGAIN
     }
@@ -65,7 +65,7 @@ final class Operator {
         return world.clusters().isSuperseded(process.cluster.identity().clusterId());
     }
 
-    private boolean hasLostAllFounders() {
+    private boolean hasLostAllInitialMembers() {
         SimProcess newest = newestProcess();
         return !world.clusters().hasServed() && newest != null && newest.apply.appliedIndex() == 0;
     }
@@ -75,7 +75,7 @@ final class Operator {
         for (SimMember machine : set.listed()) {
             SimProcess process = machine.process();
             SimSupervision supervision = machine.supervision();
-            if (process != null && (isSuperseded(process) || hasLostAllFounders())) {
+            if (process != null && (isSuperseded(process) || hasLostAllInitialMembers())) {
                 apply(Remedy.DELETE_VOLUME, () -> machine.volume().replace(true));
             } else if (supervision != null && supervision.isRetired()) {
                 apply(Remedy.RESTART_REMOVED, () -> machine.crashFor(0));

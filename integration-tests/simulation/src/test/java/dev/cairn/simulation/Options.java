@@ -219,7 +219,7 @@ record Options(
                 ExtraLoad.NONE);
     }
 
-    /** The flags of a member that founds, joins or restarts by itself. */
+    /** The flags of a member that bootstraps, joins or restarts by itself. */
     static List<String> joinFlags(Member member, List<Member> list) {
         return List.of(
                 "--auto-join",
@@ -231,14 +231,14 @@ record Options(
 
     /** The flags with which a member finds its peers when it has lost its files. */
     static List<String> repairFlags(
-            boolean repairs, boolean repairsEmpty, String name, Member member, List<Member> founders) {
+            boolean repairs, boolean repairsEmpty, String name, Member member, List<Member> initialMembers) {
         return List.of(
                 "--auto-repair=" + repairs,
                 "--repair-empty-data-dir=" + (repairs && repairsEmpty),
                 "--name=" + name,
                 "--replica=" + name.equals("replica"),
                 "--initial-advertise-peer-urls=" + member.peerUrls().get(0),
-                initialCluster(founders));
+                initialCluster(initialMembers));
     }
 
     private static String initialCluster(List<Member> members) {

@@ -7,7 +7,7 @@ import dev.cairn.member.api.DamagedMemberException;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.member.repair.FoundingPlan;
+import dev.cairn.member.repair.BootstrapPlan;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.Refusal;
 import dev.cairn.member.repair.RepairRecord;
@@ -354,7 +354,7 @@ enum PlantedBugs {
     }),
 
     /** An empty member takes a peer that does not answer for an empty one. */
-    FOUNDS_ON_SILENCE("two clusters", () -> new PlantedBug() {
+    BOOTSTRAPS_ON_SILENCE("two clusters", () -> new PlantedBug() {
         @Override
         Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
             return answer != null ? answer : agreement(config, List.of(url));
@@ -362,13 +362,13 @@ enum PlantedBugs {
     }),
 
     /** An empty member takes any empty machine at a listed URL for the listed peer. */
-    FOUNDS_WITH_WHOEVER_ANSWERS("never empty with that list", () -> ignoringWhoAnswers(Presence.Kind.EMPTY)),
+    BOOTSTRAPS_WITH_WHOEVER_ANSWERS("never empty with that list", () -> ignoringWhoAnswers(Presence.Kind.EMPTY)),
 
     /** An empty member takes any cluster at a listed URL for its own. */
     JOINS_WHOEVER_ANSWERS("unrelated cluster", () -> ignoringWhoAnswers(Presence.Kind.RUNS)),
 
-    /** An empty member founds its cluster with empty peers that have another list. */
-    FOUNDS_WITH_OTHER_LISTS("never empty with that list", () -> new PlantedBug() {
+    /** An empty member bootstraps its cluster with empty peers that have another list. */
+    BOOTSTRAPS_WITH_OTHER_LISTS("never empty with that list", () -> new PlantedBug() {
         @Override
         @Nullable
         Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
@@ -402,7 +402,7 @@ enum PlantedBugs {
 
     /** Bugs of Raft depend on elections rather than on time. The bugs after the one of leases need losses. */
     Simulation.Scenario scenario() {
-        if (compareTo(FOUNDS_ON_SILENCE) >= 0) {
+        if (compareTo(BOOTSTRAPS_ON_SILENCE) >= 0) {
             return Simulation.Scenario.JOINS;
         }
         if (compareTo(SERVED_DIRECTORY_REPLACED) >= 0) {
@@ -450,7 +450,7 @@ enum PlantedBugs {
     private static Presence agreement(ServerConfig config, List<String> peerUrls) {
         try {
             return new Presence(
-                    Presence.Kind.EMPTY, peerUrls, FoundingPlan.of(config).clusterId(), List.of(), "", false);
+                    Presence.Kind.EMPTY, peerUrls, BootstrapPlan.of(config).clusterId(), List.of(), "", false);
         } catch (StartException e) {
             throw new AssertionError(e);
         }

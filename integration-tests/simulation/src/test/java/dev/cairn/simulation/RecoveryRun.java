@@ -59,11 +59,12 @@ final class RecoveryRun {
         Losses losses = new Losses(plan.nextInt(4) == 0 ? 5 : 3, false, false, true);
         Options options = Options.forMishaps(plan, losses);
         repairs = plan.nextBoolean();
-        List<Member> founders = IntStream.rangeClosed(1, losses.voters())
+        List<Member> initialMembers = IntStream.rangeClosed(1, losses.voters())
                 .mapToObj(i -> Simulation.member("m" + i, false))
                 .sorted((x, y) -> Long.compareUnsigned(x.id(), y.id()))
                 .toList();
-        clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
+        clusterId =
+                MemberIdentity.clusterId(initialMembers.stream().map(Member::id).toList());
         KeyJournal journal = new KeyJournal();
         Clusters clusters = new Clusters(scheduler::now, journal);
         world = new World(
@@ -75,18 +76,18 @@ final class RecoveryRun {
                 new LeaseLedger(scheduler, options, clusters, journal),
                 PlantedBug.NONE,
                 new Metrics(),
-                founders,
+                initialMembers,
                 losses,
                 new Names(scheduler),
                 () -> true,
                 true,
                 false);
-        for (Member founder : founders) {
+        for (Member initialMember : initialMembers) {
             machines.add(new SimMember(
                     world,
                     clusterId,
-                    founder,
-                    config(founder, false),
+                    initialMember,
+                    config(initialMember, false),
                     new VirtualClock(scheduler::now, 1, 0),
                     scheduler.random().split(),
                     () -> 1_000_000));
@@ -97,7 +98,7 @@ final class RecoveryRun {
 
     private ServerConfig config(Member member, boolean forces) {
         List<String> flags =
-                new ArrayList<>(Options.repairFlags(repairs, true, member.name(), member, world.founders()));
+                new ArrayList<>(Options.repairFlags(repairs, true, member.name(), member, world.initialMembers()));
         flags.add("--force-new-cluster=" + forces);
         return world.options().config(flags, scheduler.random());
     }
@@ -127,7 +128,7 @@ final class RecoveryRun {
 
         if (forced) {
             // The flag stays in the settings.
-            survivor.reconfigure(config(founder(), true));
+            survivor.reconfigure(config(initialMember(), true));
         } else {
             recover(original);
             scheduler.runUntil(survivor.disk().freeAt());
@@ -177,20 +178,21 @@ final class RecoveryRun {
         write(successorServes ? survivor : others.get(0), "later");
     }
 
-    private Member founder() {
-        return world.founders().get(machines.indexOf(survivor));
+    private Member initialMember() {
+        return world.initialMembers().get(machines.indexOf(survivor));
     }
 
     /** Restores the survivor's store as a cluster with new IDs, and records what that supersedes. */
     private void recover(SimStorage original) {
-        Member self = new Member(plan.nextLong(1, Long.MAX_VALUE), founder().peerUrls(), false, "new", List.of());
+        Member self =
+                new Member(plan.nextLong(1, Long.MAX_VALUE), initialMember().peerUrls(), false, "new", List.of());
         MemberIdentity identity = new MemberIdentity(MemberIdentity.clusterId(List.of(self.id())), self.id());
         world.clusters().addUnrelated(identity.clusterId());
         survivor.volume().replace(true);
         try (MvccStore store = original.openStore()) {
             survivor.storage().restore(store, new RestoredCluster(identity, List.of(self)));
             SupersededHistories.NONE
-                    .and(clusterId, DirectoryIdFile.storedIds(log(original)), world.founders())
+                    .and(clusterId, DirectoryIdFile.storedIds(log(original)), world.initialMembers())
                     .storePending(log(survivor.storage()));
         } catch (IOException | StartException e) {
             throw new AssertionError("cannot recover " + survivor, e);

@@ -4,8 +4,8 @@ import dev.cairn.member.RecoveredState;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.BootstrapPlan;
 import dev.cairn.member.repair.EmptiedDirectoryException;
-import dev.cairn.member.repair.FoundingPlan;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.mvcc.DamagedStoreException;
 import java.io.IOException;
@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 
-/** Stands for the part of the server's start that decides whether a member founds, joins or restarts, and its ID. */
+/**
+ * Stands for the part of the server's start that decides whether a member bootstraps, joins or restarts, and its ID.
+ */
 final class SimBootstrap {
     private final World world;
     private final SimMember machine;
@@ -24,13 +26,13 @@ final class SimBootstrap {
     /** With {@code --auto-join}: the lists with which the machine has started empty. */
     private final Set<List<Member>> lists = new HashSet<>();
 
-    /** With {@code --auto-join}: the first members of each cluster that the machine has founded. */
-    private final Set<List<Member>> foundings = new LinkedHashSet<>();
+    /** With {@code --auto-join}: the first members of each cluster that the machine has bootstrapped. */
+    private final Set<List<Member>> bootstrapped = new LinkedHashSet<>();
 
     private MemberIdentity identity;
 
-    /** Whether a start on an empty disk founds the cluster. */
-    private boolean founds;
+    /** Whether a start on an empty disk bootstraps the cluster. */
+    private boolean bootstraps;
 
     /** @param first the member that the machine is set up for */
     SimBootstrap(World world, SimMember machine, long clusterId, Member first) {
@@ -38,15 +40,15 @@ final class SimBootstrap {
         this.machine = machine;
         this.first = first;
         identity = new MemberIdentity(clusterId, first.id());
-        founds = isFounder();
+        bootstraps = isInitialMember();
     }
 
     MemberIdentity identity() {
         return identity;
     }
 
-    boolean isFounder() {
-        return world.founders().contains(first);
+    boolean isInitialMember() {
+        return world.initialMembers().contains(first);
     }
 
     /** The peer URLs of the other members according to the flags. */
@@ -54,23 +56,25 @@ final class SimBootstrap {
         if (machine.config().autoJoin()) {
             return List.copyOf(machine.config().initialPeerUrlsOfOthers());
         }
-        return world.founders().stream()
-                .filter(founder -> !founder.equals(first))
-                .flatMap(founder -> founder.peerUrls().stream())
+        return world.initialMembers().stream()
+                .filter(initialMember -> !initialMember.equals(first))
+                .flatMap(initialMember -> initialMember.peerUrls().stream())
                 .toList();
     }
 
-    /** The disk was replaced. The next start founds the cluster under the first ID, or joins under the current one. */
+    /**
+     * The disk was replaced. The next start bootstraps the cluster under the first ID, or joins under the current one.
+     */
     void reset(boolean withFirstId) {
-        founds = withFirstId;
+        bootstraps = withFirstId;
         identity = new MemberIdentity(identity.clusterId(), withFirstId ? first.id() : identity.memberId());
     }
 
     /** Opens or creates the files without asking anybody. */
     RecoveredState open() throws IOException, StartException {
-        List<Member> founders = founds ? world.founders() : List.of();
-        return opened(
-                machine.storage().open(machine.config(), machine.limits().loops(), identity, founders, world.bug()));
+        List<Member> initialMembers = bootstraps ? world.initialMembers() : List.of();
+        return opened(machine.storage()
+                .open(machine.config(), machine.limits().loops(), identity, initialMembers, world.bug()));
     }
 
     /** Opens or creates the files as the record of a repair demands. */
@@ -85,11 +89,11 @@ final class SimBootstrap {
             return opened(storage.rejoin(machine.config(), machine.limits().loops(), record, world.bug()));
         }
         if (record.step() == RepairRecord.Step.FOUNDING) {
-            foundings.add(record.members());
-            return opened(storage.found(machine.config(), machine.limits().loops(), record, world.bug()));
+            bootstrapped.add(record.members());
+            return opened(storage.bootstrap(machine.config(), machine.limits().loops(), record, world.bug()));
         }
         if (machine.config().autoJoin() && !storage.hasLog()) {
-            lists.add(FoundingPlan.of(machine.config()).members());
+            lists.add(BootstrapPlan.of(machine.config()).members());
             throw new EmptiedDirectoryException(List.of());
         }
         if (world.mishaps() && !storage.hasLog()) {
@@ -98,14 +102,14 @@ final class SimBootstrap {
         return open();
     }
 
-    /** Checks that the machine has founded only clusters whose members have all been empty, with the same list. */
-    void checkFoundings() {
-        for (List<Member> founders : foundings) {
-            for (Member founder : founders) {
-                SimMember peer = world.machineAt(founder.peerUrls().get(0));
-                if (!peer.bootstrap().lists.contains(founders)) {
-                    throw new AssertionError("founding: " + machine + " has founded a cluster of " + founders.size()
-                            + ", but " + peer + " was never empty with that list");
+    /** Checks that the machine has bootstrapped only clusters whose members have all been empty, with the same list. */
+    void checkBootstrapIds() {
+        for (List<Member> initialMembers : bootstrapped) {
+            for (Member initialMember : initialMembers) {
+                SimMember peer = world.machineAt(initialMember.peerUrls().get(0));
+                if (!peer.bootstrap().lists.contains(initialMembers)) {
+                    throw new AssertionError("bootstrap: " + machine + " has bootstrapped a cluster of "
+                            + initialMembers.size() + ", but " + peer + " was never empty with that list");
                 }
             }
         }
@@ -134,13 +138,13 @@ final class SimBootstrap {
                 running.stream().anyMatch(member -> !member.clientUrls().isEmpty());
         if (machine.config().autoRepair()
                 && machine.config().repairEmptyDataDir()
-                && (started || founds && serves && ownId != first.id())) {
+                && (started || bootstraps && serves && ownId != first.id())) {
             throw new EmptiedDirectoryException(running);
         }
         // A twin does not get as far as the network.
-        if (world.machineAt(machine.url()) != machine || (founds ? started && ownId == first.id() : own == null)) {
+        if (world.machineAt(machine.url()) != machine || (bootstraps ? started && ownId == first.id() : own == null)) {
             throw new StartException("the cluster does not expect this member");
         }
-        identity = new MemberIdentity(identity.clusterId(), founds ? first.id() : ownId);
+        identity = new MemberIdentity(identity.clusterId(), bootstraps ? first.id() : ownId);
     }
 }

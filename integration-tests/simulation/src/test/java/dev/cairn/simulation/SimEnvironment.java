@@ -209,8 +209,9 @@ final class SimEnvironment implements MemberEnvironment {
             if (replica && !member.learner()) {
                 throw new AssertionError("repair: the replica has become a voter");
             }
-            boolean isFounder = world.founders().stream().anyMatch(founder -> founder.hasAnyOf(member.peerUrls()));
-            if ((isFounder || machine.config().autoJoin()) && member.learner() && ++repairs > 1) {
+            boolean isInitialMember = world.initialMembers().stream()
+                    .anyMatch(initialMember -> initialMember.hasAnyOf(member.peerUrls()));
+            if ((isInitialMember || machine.config().autoJoin()) && member.learner() && ++repairs > 1) {
                 throw new AssertionError("repair: two voters are repaired or join at once");
             }
         }

@@ -95,7 +95,7 @@ final class SimHandshakes {
         return !hasRemoved(sender, introduction) && guard.admits(world.bug().onIntroduction(introduction));
     }
 
-    /** As in the peer transport, a member with that ID in another founding was not removed. */
+    /** As in the peer transport, a member with that ID in another bootstrap was not removed. */
     private boolean hasRemoved(long sender, String introduction) {
         return process.cluster.view().removed().contains(sender) && !guard.isForeign(introduction);
     }

@@ -80,7 +80,7 @@ final class SimStorage {
     private final List<MemoryBackend.Disk> contents = new ArrayList<>();
 
     /** The stores with a lower number are damaged. */
-    private int soundFrom;
+    private int intactFrom;
 
     /** The number of the store with a damaged record that no client reads; -1 if there is none. */
     private int unreadDamage = -1;
@@ -228,8 +228,8 @@ final class SimStorage {
         return state;
     }
 
-    /** Founds the cluster on which the empty members have agreed, as the server's start does. */
-    RecoveredState found(ServerConfig config, LoopLimits limits, RepairRecord record, PlantedBug bug)
+    /** Bootstraps the cluster on which the empty members have agreed, as the server's start does. */
+    RecoveredState bootstrap(ServerConfig config, LoopLimits limits, RepairRecord record, PlantedBug bug)
             throws IOException, StartException {
         RecoveredState state = open(config, limits, record.identity(), record.members(), bug);
         repairFiles().save(record.at(RepairRecord.Step.NONE));
@@ -268,12 +268,16 @@ final class SimStorage {
 
     /** No store that exists now can be opened again. */
     void damageStores() {
-        soundFrom = contents.size();
+        intactFrom = contents.size();
     }
 
-    /** Founds, joins or restarts, depending on the contents of the disk. */
+    /** Bootstraps, joins or restarts, depending on the contents of the disk. */
     RecoveredState open(
-            ServerConfig config, LoopLimits limits, MemberIdentity identity, List<Member> founders, PlantedBug bug)
+            ServerConfig config,
+            LoopLimits limits,
+            MemberIdentity identity,
+            List<Member> initialMembers,
+            PlantedBug bug)
             throws IOException, StartException {
         // No helper for segments, since it would be another thread; the log works without one.
         WalOptions log = WalOptions.of(task -> {}, WalListener.NONE)
@@ -297,7 +301,7 @@ final class SimStorage {
         Files.createDirectories(paths.snap());
         Files.createDirectories(paths.lmdb());
         Directories.sync(root());
-        return recovery.create(identity, founders);
+        return recovery.create(identity, initialMembers);
     }
 
     IncomingSnapshots incoming(RecoveredState state) {
@@ -363,7 +367,7 @@ final class SimStorage {
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
                 ByteBuffer number = ByteBuffer.allocate(Integer.BYTES);
                 channel.read(number);
-                if (number.getInt(0) < soundFrom) {
+                if (number.getInt(0) < intactFrom) {
                     throw new DamagedStoreException("a simulated checksum does not match");
                 }
                 return contents.get(number.getInt(0));

@@ -180,7 +180,7 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         return listening && waitingFor().contains(Obstacle.RETIRED.with().text());
     }
 
-    /** Whether the member founds no cluster because a member of an earlier list may have done so. */
+    /** Whether the member bootstraps no cluster because a member of an earlier list may have done so. */
     boolean awaitsWitness() {
         return listening && waitingFor().contains("earlier --initial-cluster");
     }

@@ -93,18 +93,18 @@ final class SimVolume {
         return !forgot;
     }
 
-    /** The member then founds the cluster again if it can and no peer answers, or joins under its current ID. */
+    /** The member then bootstraps the cluster again if it can and no peer answers, or joins under its current ID. */
     boolean empty() {
-        replace(machine.bootstrap().isFounder()
+        replace(machine.bootstrap().isInitialMember()
                 && (world.mishaps() || world.scheduler().random().nextBoolean()));
         return true;
     }
 
-    /** Restores a snapshot of this member with the flags that have founded the cluster. */
+    /** Restores a snapshot of this member with the flags that have bootstrapped the cluster. */
     boolean restore(@Nullable SimProcess source) {
         if (source == null
                 || source == machine.process()
-                || !machine.bootstrap().isFounder()) {
+                || !machine.bootstrap().isInitialMember()) {
             return false;
         }
         // A process may outlast the power until it next uses its disk.
@@ -201,7 +201,7 @@ final class SimVolume {
     }
 
     private RestoredCluster restoredCluster() {
-        return new RestoredCluster(machine.bootstrap().identity(), world.founders());
+        return new RestoredCluster(machine.bootstrap().identity(), world.initialMembers());
     }
 
     /** Gives the machine an empty disk; see {@link SimBootstrap#reset}. */

@@ -148,12 +148,13 @@ final class Simulation {
         }
         network = new SimNetwork(scheduler, options.faults().ordered(), bug);
         leases = new LeaseLedger(scheduler, options, clusters, journal);
-        List<Member> founders = new ArrayList<>();
+        List<Member> initialMembers = new ArrayList<>();
         for (int i = 1; i <= options.members() && joins == null; i++) {
-            founders.add(member("m" + i, false));
+            initialMembers.add(member("m" + i, false));
         }
-        founders.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
-        clusterId = MemberIdentity.clusterId(founders.stream().map(Member::id).toList());
+        initialMembers.sort((x, y) -> Long.compareUnsigned(x.id(), y.id()));
+        clusterId =
+                MemberIdentity.clusterId(initialMembers.stream().map(Member::id).toList());
         if (joins == null) {
             clusters.serves(clusterId);
         }
@@ -166,7 +167,7 @@ final class Simulation {
                 leases,
                 bug,
                 metrics,
-                founders,
+                initialMembers,
                 joins == null ? losses : new Losses(joins.size(), false, false, joins.beyondQuorum()),
                 new Names(scheduler),
                 () -> calm,
@@ -175,7 +176,7 @@ final class Simulation {
         diskFaults = losses == null ? null : new DiskFaults(this, scheduler, losses);
         joinFaults = joins == null ? null : new JoinFaults(this, world, joins);
         membershipFaults = joinFaults != null ? joinFaults : diskFaults;
-        founders.forEach(this::newMember);
+        initialMembers.forEach(this::newMember);
         Workload workload = options.workload();
         for (int i = 0; i < workload.clients(); i++) {
             clients.add(new SimClient(i, this, world, history));
@@ -205,16 +206,16 @@ final class Simulation {
         return new Member(MemberIdentity.memberId(urls, TOKEN), urls, learner, learner ? "" : name, List.of());
     }
 
-    /** Creates a machine for a member that founds the cluster or joins it. */
+    /** Creates a machine for a member that bootstraps the cluster or joins it. */
     SimMember newMember(Member member) {
         // A setting that differs between members must not change what they store.
         List<String> flags = List.of("--max-learners=" + (1 + (member.id() & 1)));
         if (joinFaults != null) {
-            // The stateful set gives it the real list before it starts.
+            // The StatefulSet gives it the real list before it starts.
             flags = Options.joinFlags(member, List.of(member));
         } else if (diskFaults != null) {
             String name = member.learner() ? "replica" : member.name();
-            flags = Options.repairFlags(true, true, name, member, world.founders());
+            flags = Options.repairFlags(true, true, name, member, world.initialMembers());
         }
         SimMember machine = newMachine(member, flags, () -> syncNanos(member.id()));
         members.put(member.id(), machine);

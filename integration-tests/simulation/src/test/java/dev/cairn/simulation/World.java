@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What all machines of a run share.
  *
- * @param founders empty if the members find their cluster by themselves
+ * @param initialMembers empty if the members find their cluster by themselves
  * @param losses null in a run without them
  * @param calm whether the faults have ended
  * @param mishaps whether the run is a {@link MishapRun} or a {@link HistoryRun}
@@ -27,7 +27,7 @@ record World(
         LeaseLedger leases,
         PlantedBug bug,
         Metrics metrics,
-        List<Member> founders,
+        List<Member> initialMembers,
         @Nullable Losses losses,
         Names names,
         BooleanSupplier calm,
@@ -38,13 +38,13 @@ record World(
             SimScheduler scheduler,
             Options options,
             PlantedBug bug,
-            List<Member> founders,
+            List<Member> initialMembers,
             Losses losses,
             boolean checked) {
         KeyJournal journal = new KeyJournal();
         Clusters clusters = new Clusters(scheduler::now, journal);
         clusters.serves(
-                MemberIdentity.clusterId(founders.stream().map(Member::id).toList()));
+                MemberIdentity.clusterId(initialMembers.stream().map(Member::id).toList()));
         return new World(
                 scheduler,
                 new SimNetwork(scheduler, true, bug),
@@ -54,7 +54,7 @@ record World(
                 new LeaseLedger(scheduler, options, clusters, journal),
                 bug,
                 new Metrics(),
-                founders,
+                initialMembers,
                 losses,
                 new Names(scheduler),
                 () -> true,

@@ -57,7 +57,7 @@ class WallClockTest {
                     "FullBackups",
                     "Uploads",
                     "UploadedState",
-                    "ForcedFounding",
+                    "ForcedBootstrap",
                     "RotatingFile",
                     "RotatedFiles",
                     "FileExchange",

@@ -124,7 +124,7 @@ class BackupCommandTest {
     }
 
     @Test
-    void shouldListVerifyAndRestoreAboveEveryFounding() throws IOException {
+    void shouldListVerifyAndRestoreAboveEveryBootstrap() throws IOException {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         ServerProcess first = prepare("original", backups);
         assertThat(serve(first)).isEqualTo(3);
@@ -180,7 +180,7 @@ class BackupCommandTest {
     }
 
     @Test
-    void shouldNotCallAPointSoundThatRefusesWrites() throws IOException {
+    void shouldNotCallAPointIntactThatRefusesWrites() throws IOException {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         try (ServerProcess server = ServerProcess.prepare(
                         Programs.ours(),

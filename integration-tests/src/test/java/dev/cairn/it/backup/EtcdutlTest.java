@@ -177,14 +177,14 @@ class EtcdutlTest {
     @Test
     void shouldPrintAnotherHashWhenAValueChanges() throws Exception {
         Path file = ourSnapshot;
-        String sound = ours("snapshot", "status", file.toString()).success();
+        String intact = ours("snapshot", "status", file.toString()).success();
         byte[] bytes = Files.readAllBytes(file);
         int value = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("v".repeat(100));
         assertThat(value).isPositive();
         bytes[value + 50] ^= 1;
         Path damaged = Files.write(directory.resolve("damaged"), bytes);
         assertThat(ours("snapshot", "status", damaged.toString()).success())
-                .isNotEqualTo(sound)
+                .isNotEqualTo(intact)
                 .isEqualTo(real("snapshot", "status", damaged.toString()).success());
     }
 

@@ -252,16 +252,16 @@ class RecoverFilesTest {
 
     @Test
     void shouldNotActWhileADamagedDirectoryIsAmongThoseGiven() throws IOException {
-        Path sound = copy("sound one");
+        Path intact = copy("intact one");
         Path damaged = copy("damaged");
         damage(damaged.resolve("member/lmdb/data.mdb"));
-        List<String> files = names(sound.resolve("member"));
+        List<String> files = names(intact.resolve("member"));
 
-        assertThat(recover(damaged, sound.toString()).success())
-                .contains("NOT USABLE: " + damaged, "  etcdutl recover --yes '" + sound + "'\n")
+        assertThat(recover(damaged, intact.toString()).success())
+                .contains("NOT USABLE: " + damaged, "  etcdutl recover --yes '" + intact + "'\n")
                 .doesNotContain("--without-log");
-        assertThat(recover(damaged, sound.toString(), "--yes").err()).contains("nothing was changed");
-        assertThat(names(sound.resolve("member"))).isEqualTo(files);
+        assertThat(recover(damaged, intact.toString(), "--yes").err()).contains("nothing was changed");
+        assertThat(names(intact.resolve("member"))).isEqualTo(files);
     }
 
     @Test

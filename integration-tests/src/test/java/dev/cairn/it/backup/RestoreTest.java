@@ -253,25 +253,25 @@ class RestoreTest {
                 .toString();
         String full = Files.createDirectories(directory.resolve("full")).toString();
         Files.writeString(Path.of(full, "file"), "content", StandardCharsets.UTF_8);
-        String sound = file.toString();
+        String intact = file.toString();
         for (List<String> arguments : List.of(
                 List.<String>of(),
-                List.of(sound, sound),
+                List.of(intact, intact),
                 List.of(directory.resolve("none").toString()),
                 List.of(damaged),
                 List.of(withoutHash),
-                List.of(sound, "--data-dir=" + full),
-                List.of(sound, "--data-dir=" + full + "/file"),
-                List.of(sound, "--wal-dir=" + full),
-                List.of(sound, "--bump-revision=5"),
-                List.of(sound, "--mark-compacted"),
-                List.of(sound, "--name=other"),
-                List.of(sound, "--initial-cluster=default"),
-                List.of(sound, "--initial-cluster="),
-                List.of(sound, "--initial-cluster=default=http://127.0.0.4:1"),
-                List.of(sound, "--initial-cluster=default=http://localhost:2380,b=http://localhost:2380"),
-                List.of(sound, "--initial-advertise-peer-urls=ftp://localhost:1"),
-                List.of(sound, "--initial-advertise-peer-urls="))) {
+                List.of(intact, "--data-dir=" + full),
+                List.of(intact, "--data-dir=" + full + "/file"),
+                List.of(intact, "--wal-dir=" + full),
+                List.of(intact, "--bump-revision=5"),
+                List.of(intact, "--mark-compacted"),
+                List.of(intact, "--name=other"),
+                List.of(intact, "--initial-cluster=default"),
+                List.of(intact, "--initial-cluster="),
+                List.of(intact, "--initial-cluster=default=http://127.0.0.4:1"),
+                List.of(intact, "--initial-cluster=default=http://localhost:2380,b=http://localhost:2380"),
+                List.of(intact, "--initial-advertise-peer-urls=ftp://localhost:1"),
+                List.of(intact, "--initial-advertise-peer-urls="))) {
             List<Command.Result> results = new ArrayList<>();
             for (Tool tool : Tool.values()) {
                 Path target = directory.resolve(tool == Tool.REAL ? "by-real" : "by-ours");

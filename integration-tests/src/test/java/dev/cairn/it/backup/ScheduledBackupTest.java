@@ -245,7 +245,7 @@ class ScheduledBackupTest {
     @Test
     void shouldTakeBackupsWhileEtcdLeads() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
-        try (Group group = Group.found(directory, List.of(), Group.real(), Group.real(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, List.of(), Group.real(), Group.real(), Group.real())) {
             group.makeLeader(0);
             group.member(2).terminate(LIMIT);
             group.member(2)

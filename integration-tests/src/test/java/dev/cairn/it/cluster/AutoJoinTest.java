@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Goal: with {@code --auto-join} one command line founds, joins and restarts, and never makes a second cluster. Method:
- * real processes. The simulation has the races.
+ * Goal: with {@code --auto-join} one command line bootstraps, joins and restarts, and never makes a second cluster.
+ * Method: real processes. The simulation has the races.
  */
 @Timeout(400)
 class AutoJoinTest {
@@ -69,13 +69,13 @@ class AutoJoinTest {
     @Test
     void shouldGrowAClusterWithUsersAndTakeBackARemovedMemberOnlyAtItsNextStart() throws IOException {
         String right = passwordFlag("right", "secret\r\n");
-        try (Group group = Group.found(directory, List.of(FLAG, right, "--bcrypt-cost=4"), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG, right, "--bcrypt-cost=4"), ours())) {
             assertThat(group.ctl(0, "put", "key", "anonymous").err()).contains("user name is empty");
             group.ctl(0, ROOT, "put", "key", "value").success();
             ServerProcess second = group.member(group.prepare(ours()));
 
             assertThat(second.withFlags(group.flags(1, "new")).tryStart(LIMIT)).contains("exit code 1");
-            assertThat(second.logTail()).contains("refusing to found a second cluster", FLAG);
+            assertThat(second.logTail()).contains("refusing to bootstrap a second cluster", FLAG);
 
             begin(second.withFlags(group.flags(1, "new", FLAG, passwordFlag("own", "wrong"))));
             awaitLine(second, "authentication is enabled, so a new member needs");
@@ -133,7 +133,7 @@ class AutoJoinTest {
     @ParameterizedTest
     @ValueSource(strings = {"repairBeforeJoin", "raftBeforeSave"})
     void shouldJoinAgainAfterARemovalBeforeItsFirstEntry(String failPoint) {
-        try (Group group = Group.found(directory, List.of(FLAG), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG), ours())) {
             ServerProcess second = group.member(group.prepare(ours()));
             second.withFlags(group.flags(1, "new", FLAG)).startWith(failPoint + "=panic");
             assertThat(second.tryStart(LIMIT)).contains("exit code");
@@ -152,7 +152,7 @@ class AutoJoinTest {
     }
 
     @Test
-    void shouldFoundOnlyWhenEveryPeerHasAnsweredThatItIsEmpty() {
+    void shouldBootstrapOnlyWhenEveryPeerHasAnsweredThatItIsEmpty() {
         try (Group group = Group.unstarted(directory, List.of(FLAG), ours(), ours(), ours())) {
             String silence = "m2 (" + group.member(2).peerUrl() + ") has not answered that it is empty";
             for (int i : List.of(0, 1)) {
@@ -166,7 +166,9 @@ class AutoJoinTest {
             group.start(2);
             for (int i = 0; i < group.size(); i++) {
                 group.ctlUntilDone(i, "put", "key", "value");
-                assertThat(group.member(i).log()).contains("join: founding").doesNotContain("repair: ");
+                assertThat(group.member(i).log())
+                        .contains("join: bootstrapping")
+                        .doesNotContain("repair: ");
             }
             assertVoters(group, 3);
 
@@ -179,7 +181,7 @@ class AutoJoinTest {
             }
             for (int i : List.of(0, 1)) {
                 awaitLine(group.member(i), "which has no leader");
-                assertThat(group.member(i).logTail()).doesNotContain("join: founding");
+                assertThat(group.member(i).logTail()).doesNotContain("join: bootstrapping");
             }
             assertThat(group.ctlUntilDone(2, "get", "key", "--consistency=s")).contains("value");
         }
@@ -187,7 +189,7 @@ class AutoJoinTest {
 
     @Test
     void shouldNotServeFromACopyThatWasTakenBeforeTheClusterGrew() {
-        try (Group group = Group.found(directory, List.of(FLAG), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG), ours())) {
             ServerProcess first = group.member(0);
             first.terminate(LIMIT);
             Path copy = directory.resolve("copy");
@@ -219,7 +221,7 @@ class AutoJoinTest {
     @Tag("faults")
     void shouldJoinOneAtATimeByCertificatesAndReplaceALostVolume() throws IOException {
         List<String> flags = List.of(FLAG, passwordFlag("right", "secret"), "--bcrypt-cost=4");
-        try (Group group = Group.found(directory, PeerTls.FILES, flags, ours())) {
+        try (Group group = Group.bootstrap(directory, PeerTls.FILES, flags, ours())) {
             group.ctl(0, ROOT, "put", "key", "value").success();
             List<Integer> added = List.of(group.prepare(ours()), group.prepare(ours()));
             added.forEach(i -> begin(group.member(i).withFlags(group.flags(i, "new", FLAG, "--max-learners=2"))));
@@ -238,7 +240,7 @@ class AutoJoinTest {
     @Tag("long")
     @Tag("mixes")
     void shouldWaitBesideEtcdUntilAnOperatorHasAddedIt() {
-        try (Group group = Group.found(directory, real())) {
+        try (Group group = Group.bootstrap(directory, real())) {
             group.ctl(0, "put", "key", "value").success();
             ServerProcess second = group.member(group.prepare(ours()));
             begin(second.withFlags(group.flags(1, "new", FLAG)));

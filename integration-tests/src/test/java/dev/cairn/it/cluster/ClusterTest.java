@@ -38,7 +38,7 @@ class ClusterTest {
     Path directory;
 
     private Group three() {
-        return Group.found(directory, Group.ours(), Group.ours(), Group.ours());
+        return Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours());
     }
 
     @Test
@@ -62,7 +62,7 @@ class ClusterTest {
     void shouldElectANewLeaderAtOnceWhenTheLeaderIsKilled() {
         // Longer than any pause of the machine, so that only the killed leader can cause an election.
         List<String> patient = List.of("--election-timeout=10000");
-        try (Group group = Group.found(directory, patient, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, patient, Group.ours(), Group.ours(), Group.ours())) {
             group.ctlUntilDone(0, "put", "before", "1");
             int leader = group.awaitLeader();
             String id = group.id(leader);
@@ -112,7 +112,7 @@ class ClusterTest {
     @Test
     void shouldPassOnProposalsThatReachTheLeaderAfterItsHandOver() throws Exception {
         String timeout = "--election-timeout=4000";
-        try (Group group = Group.found(directory, List.of(timeout), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(timeout), Group.ours(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
             // After its restart, this member is not the one that has been connected for longest.
             ServerProcess distant = group.member(2);

@@ -30,7 +30,7 @@ class CorruptionAlarmTest {
     @ValueSource(booleans = {true, false})
     void shouldFindTheDamagedMember(boolean oursLeads) throws Exception {
         List<String> checks = List.of("--corrupt-check-time=1s");
-        try (Group group = Group.found(directory, checks, Group.ours(), Group.real(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, checks, Group.ours(), Group.real(), Group.real())) {
             group.client(0).putMany("before-", 50);
             group.awaitEqualStores();
             String id = group.id(DAMAGED);

@@ -61,8 +61,8 @@ class DiagnosisTest {
     @TempDir
     Path directory;
 
-    private Group foundWithPriority(List<String> flags) {
-        return Group.found(
+    private Group bootstrapWithPriority(List<String> flags) {
+        return Group.bootstrap(
                 directory,
                 flags,
                 member -> member.withFailPoints().through("nice", "-n", "-15"),
@@ -125,7 +125,7 @@ class DiagnosisTest {
     /** The pages of etcd's database have no checksums, so a peer URL can be changed in one member alone. */
     @Test
     void shouldFindAMemberOfEtcdWithAnotherMembership() throws IOException {
-        try (Group group = Group.found(directory, Group.ours(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.real())) {
             group.changeUntilDone("member", "add", "m2", "--learner", "--peer-urls=http://127.0.0.201:1");
             group.ctlUntilDone(1, "put", "k", "v");
             String endpoint = "--endpoints=" + group.member(0).target();
@@ -150,7 +150,7 @@ class DiagnosisTest {
 
     @Test
     void shouldNameSlowStuckAndDeadMembersAndALostQuorum() throws Exception {
-        try (Group group = foundWithPriority(List.of())) {
+        try (Group group = bootstrapWithPriority(List.of())) {
             group.makeLeader(0);
             soon(() -> assertThat(doctor(group).success()).containsSubsequence("m0", "leader", "healthy"));
 
@@ -235,7 +235,7 @@ class DiagnosisTest {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         List<String> flags = List.of(
                 "--quota-backend-bytes=4000000", "--bcrypt-cost=4", "--backup-dir=" + backups, "--backup-interval=1s");
-        try (Group group = foundWithPriority(flags)) {
+        try (Group group = bootstrapWithPriority(flags)) {
             group.makeLeader(0);
             group.client(1).putMany("/app/small/", 1500, 20);
             awaitFinding(group, 0, "[no-compaction]");
@@ -321,7 +321,7 @@ class DiagnosisTest {
     @Tag("long")
     @Tag("faults")
     void shouldNameAMemberUnderRepair() {
-        try (Group group = Group.found(
+        try (Group group = Group.bootstrap(
                 directory,
                 List.of("--auto-repair", "--repair-empty-data-dir"),
                 Group.ours(),
@@ -371,7 +371,7 @@ class DiagnosisTest {
         Path key = directory.resolve("server.key");
         Authority.write(new Authority().client("soon", Instant.now().plus(Duration.ofMinutes(30))), certificate, key);
 
-        try (Group group = Group.found(directory)) {
+        try (Group group = Group.bootstrap(directory)) {
             group.prepare(Group.ours());
             group.prepare(Group.ours());
             group.prepare(Group.real());

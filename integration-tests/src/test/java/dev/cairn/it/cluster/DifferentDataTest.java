@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Goal: members that hold different data never serve side by side, and sound ones find no difference beside etcd. */
+/** Goal: members that hold different data never serve side by side, and healthy ones find no difference beside etcd. */
 @Timeout(300)
 class DifferentDataTest {
     @TempDir
@@ -37,7 +37,8 @@ class DifferentDataTest {
     @Test
     @MostlyWaits
     void shouldStopAndKeepTheOnlyMemberWithTheWritesThatTwoOldVolumesLack() throws IOException {
-        try (Group group = Group.found(directory, List.of("--auto-repair"), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group =
+                Group.bootstrap(directory, List.of("--auto-repair"), Group.ours(), Group.ours(), Group.ours())) {
             for (int member = 0; member < 2; member++) {
                 LostDirectoryTest.awaitAccepted(group.member(member));
             }
@@ -75,7 +76,7 @@ class DifferentDataTest {
     @Test
     @MostlyWaits
     void shouldServeNothingAndSayWhyIfNoMajorityAgrees() throws IOException {
-        try (Group group = Group.found(directory, Group.real(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.real(), Group.real())) {
             group.client(0).put("owner", "value-one", 0);
             group.awaitEqualStores();
             for (int member = 0; member < 2; member++) {
@@ -104,7 +105,7 @@ class DifferentDataTest {
     @MostlyWaits
     void shouldFindTheSameDataInAStoreFromEtcdAndInOneThatHasAppliedTheLog() {
         List<String> flags = List.of("--snapshot-count=10", "--snapshot-catchup-entries=5");
-        try (Group group = Group.found(directory, flags, Group.real(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, flags, Group.real(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
             group.member(2).terminate(Group.LIMIT);
             Client client = group.client(0);

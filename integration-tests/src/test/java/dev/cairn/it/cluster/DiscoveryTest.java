@@ -41,7 +41,7 @@ class DiscoveryTest {
     void shouldBootstrapAMixedCluster(boolean ourService) {
         try (ServerProcess service = ServerProcess.start(
                         ourService ? Group.ours() : Group.real(), directory.resolve("service"), QuickElection.and());
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             size(service, "one", "3");
             for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
                 discover(group, group.prepare(server), service, "one");
@@ -88,7 +88,7 @@ class DiscoveryTest {
     void shouldRefuseWhatEtcdRefuses() {
         try (ServerProcess service =
                         ServerProcess.start(Group.real(), directory.resolve("service"), QuickElection.and());
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             size(service, "bad", "x");
             size(service, "none", "0");
             for (Path server : List.of(Group.real(), Group.ours())) {
@@ -112,7 +112,7 @@ class DiscoveryTest {
     void shouldWaitForTheService() {
         try (ServerProcess service =
                         ServerProcess.start(Group.ours(), directory.resolve("service"), QuickElection.and());
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             // A member that reaches the service before the size exists fails permanently, as in etcd.
             size(service, "t", "1");
             service.kill();
@@ -134,7 +134,7 @@ class DiscoveryTest {
         String url = "https://" + service.target();
         service.withFlags("--auto-tls", "--listen-client-urls=" + url, "--advertise-client-urls=" + url);
         try (service;
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             service.start();
             secured(service, "put", REGISTRY + "s/_config/size", "2");
             secured(service, "user", "add", "root:pw");
@@ -175,7 +175,7 @@ class DiscoveryTest {
     void shouldRejectMembersWithTheSameName() {
         try (ServerProcess service =
                         ServerProcess.start(Group.ours(), directory.resolve("service"), QuickElection.and());
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             size(service, "t", "2");
             List<CompletableFuture<String>> ends = new ArrayList<>();
             for (int i = 0; i < 2; i++) {
@@ -186,7 +186,7 @@ class DiscoveryTest {
             }
             for (int i = 0; i < 2; i++) {
                 assertThat(ends.get(i).join()).contains("exit code 1");
-                assertThat(group.member(i).logTail()).contains("every founding member needs a unique --name");
+                assertThat(group.member(i).logTail()).contains("every initial member needs a unique --name");
             }
         }
     }

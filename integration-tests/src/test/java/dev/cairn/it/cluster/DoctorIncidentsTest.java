@@ -90,7 +90,7 @@ class DoctorIncidentsTest {
     @Tag("long")
     @Tag("faults")
     void shouldFindNoDifferenceDuringWritesCompactionsAndARestartBesideEtcd() {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.real())) {
             Client client = group.client(2);
             AtomicBoolean done = new AtomicBoolean();
             CompletableFuture<Void> load = CompletableFuture.runAsync(

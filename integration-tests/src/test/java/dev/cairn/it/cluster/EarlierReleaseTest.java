@@ -84,7 +84,7 @@ class EarlierReleaseTest {
     }
 
     private void moveDataAndReturn(Release release) throws Exception {
-        try (Group group = found(release)) {
+        try (Group group = bootstrap(release)) {
             long lease = group.client(0).grant(3600);
             group.client(1).put("leased", "v", lease);
             group.ctlUntilDone(2, "user", "add", "somebody", "--no-password");
@@ -112,7 +112,7 @@ class EarlierReleaseTest {
     @Tag("mixes")
     void shouldMoveAndReturnUnderLoad(Release release) throws Exception {
         long seed = Seed.choose();
-        try (Group group = found(release);
+        try (Group group = bootstrap(release);
                 Load load = Load.start(group.targets(), seed)) {
             moveAndReturn(group, release, () -> load.awaitMore(RESPONSES, Group.LIMIT), leader -> {
                 long index = group.client(leader).status().getRaftIndex() + MISSED;
@@ -131,8 +131,8 @@ class EarlierReleaseTest {
     @Test
     @Tag("long")
     @Tag("mixes")
-    void shouldDowngradeAClusterThatOurServerFounded() {
-        try (Group group = Group.found(directory, Group.ours())) {
+    void shouldDowngradeAClusterThatOurServerBootstrapped() {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             group.client(0).put("key", "value", 0);
             group.ctlUntilDone(0, "downgrade", "enable", "3.6");
             awaitClusterVersion(group, 0, "3.6");
@@ -183,8 +183,8 @@ class EarlierReleaseTest {
                 .statusCode();
     }
 
-    private Group found(Release release) {
-        return Group.found(directory, release.flags(), release.server(), release.server(), release.server());
+    private Group bootstrap(Release release) {
+        return Group.bootstrap(directory, release.flags(), release.server(), release.server(), release.server());
     }
 
     /** @param settle runs after each step */

@@ -94,7 +94,7 @@ class FaultsTest {
         List<Fault> faults = new ArrayList<>(Arrays.asList(Fault.values()));
         Collections.shuffle(faults, random);
         try (Network network = Network.of(MEMBERS);
-                Group group = Group.found(directory, network, FLAGS, Group.ours(), Group.ours(), Group.ours());
+                Group group = Group.bootstrap(directory, network, FLAGS, Group.ours(), Group.ours(), Group.ours());
                 Load load = Load.start(group.targets(), seed)) {
             load.awaitMore(200, Group.LIMIT);
             for (int i = 1; i <= faults.size(); i++) {

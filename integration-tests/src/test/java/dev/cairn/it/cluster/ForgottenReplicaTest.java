@@ -42,7 +42,7 @@ class ForgottenReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopWhenAnEtcdLeaderIsBehindIt() throws IOException {
-        try (Group group = Group.found(directory, Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.real())) {
             ServerProcess replica = group.member(ReplicaTest.addReplica(group, "--replica"));
             copyVoter(group);
             group.start(0);
@@ -60,7 +60,7 @@ class ForgottenReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopWhenAnEtcdLeaderHasOvertakenItInTheSameTerm() throws IOException {
-        try (Group group = Group.found(directory, Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.real())) {
             ServerProcess replica = group.member(ReplicaTest.addReplica(group, "--replica"));
             copyVoter(group);
             group.start(0);
@@ -79,7 +79,7 @@ class ForgottenReplicaTest {
     @Test
     @MostlyWaits
     void shouldNotStopARestoredVoter() {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             ReplicaTest.addReplica(group, "--replica");
             ServerProcess voter = group.member(0);
             write(group, 1, "saved");

@@ -46,8 +46,8 @@ public final class Group implements AutoCloseable {
     }
 
     /** Creates a cluster of the given servers; returns when all are ready. */
-    static Group found(Path directory, Path... servers) {
-        return found(directory, List.of(), servers);
+    static Group bootstrap(Path directory, Path... servers) {
+        return bootstrap(directory, List.of(), servers);
     }
 
     /** A group whose members have their ports and flags, but do not run yet. */
@@ -56,36 +56,39 @@ public final class Group implements AutoCloseable {
         for (Path server : servers) {
             group.prepare(server);
         }
-        group.configureAsFounders(more);
+        group.configureAsInitialMembers(more);
         return group;
     }
 
-    /** Like {@link #found(Path, Path...)}, with additional flags for all members. */
-    public static Group found(Path directory, List<String> more, Path... servers) {
-        return found(directory, PeerTls.NONE, more, servers);
+    /** Like {@link #bootstrap(Path, Path...)}, with additional flags for all members. */
+    public static Group bootstrap(Path directory, List<String> more, Path... servers) {
+        return bootstrap(directory, PeerTls.NONE, more, servers);
     }
 
-    /** Like {@link #found(Path, List, Path...)}, with these TLS settings between members. */
-    static Group found(Path directory, PeerTls peerTls, List<String> more, Path... servers) {
-        return found(new Group(directory, peerTls, null), more, member -> {}, servers);
+    /** Like {@link #bootstrap(Path, List, Path...)}, with these TLS settings between members. */
+    static Group bootstrap(Path directory, PeerTls peerTls, List<String> more, Path... servers) {
+        return bootstrap(new Group(directory, peerTls, null), more, member -> {}, servers);
     }
 
-    /** Like {@link #found(Path, List, Path...)}, with each member on its own simulated machine. */
-    static Group found(Path directory, Network network, List<String> more, Path... servers) {
-        return found(new Group(directory, PeerTls.NONE, network), more, member -> {}, servers);
+    /** Like {@link #bootstrap(Path, List, Path...)}, with each member on its own simulated machine. */
+    static Group bootstrap(Path directory, Network network, List<String> more, Path... servers) {
+        return bootstrap(new Group(directory, PeerTls.NONE, network), more, member -> {}, servers);
     }
 
-    /** Like {@link #found(Path, List, Path...)}, with controllable fail points in all members. */
-    public static Group foundWithFailPoints(Path directory, List<String> more, Path... servers) {
-        return found(directory, more, ServerProcess::withFailPoints, servers);
+    /** Like {@link #bootstrap(Path, List, Path...)}, with controllable fail points in all members. */
+    public static Group bootstrapWithFailPoints(Path directory, List<String> more, Path... servers) {
+        return bootstrap(directory, more, ServerProcess::withFailPoints, servers);
     }
 
-    /** Like {@link #found(Path, List, Path...)}, with further settings for the process of each member. */
-    public static Group found(Path directory, List<String> more, Consumer<ServerProcess> prepared, Path... servers) {
-        return found(new Group(directory, PeerTls.NONE, null), more, prepared, servers);
+    /** Like {@link #bootstrap(Path, List, Path...)}, with further settings for the process of each member. */
+    public static Group bootstrap(
+            Path directory, List<String> more, Consumer<ServerProcess> prepared, Path... servers) {
+        return bootstrap(new Group(directory, PeerTls.NONE, null), more, prepared, servers);
     }
 
-    /** Like {@link #found(Path, List, Path...)}, from a snapshot that this {@code etcdutl} restores for each member. */
+    /**
+     * Like {@link #bootstrap(Path, List, Path...)}, from a snapshot that this {@code etcdutl} restores for each member.
+     */
     static Group restore(
             Path directory,
             List<String> more,
@@ -112,21 +115,21 @@ public final class Group implements AutoCloseable {
         return startAll(group, more);
     }
 
-    private static Group found(Group group, List<String> more, Consumer<ServerProcess> prepared, Path... servers) {
+    private static Group bootstrap(Group group, List<String> more, Consumer<ServerProcess> prepared, Path... servers) {
         for (Path server : servers) {
             prepared.accept(group.member(group.prepare(server)));
         }
         return startAll(group, more);
     }
 
-    private void configureAsFounders(List<String> more) {
+    private void configureAsInitialMembers(List<String> more) {
         for (int i = 0; i < size(); i++) {
             members.get(i).withFlags(flags(i, "new", more.toArray(String[]::new)));
         }
     }
 
     private static Group startAll(Group group, List<String> more) {
-        group.configureAsFounders(more);
+        group.configureAsInitialMembers(more);
         try {
             group.start(IntStream.range(0, group.size()).toArray());
         } catch (RuntimeException | AssertionError e) {

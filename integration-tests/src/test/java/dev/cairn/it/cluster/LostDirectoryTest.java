@@ -25,14 +25,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(300)
 class LostDirectoryTest {
-    private static final Pattern FOUNDING = Pattern.compile(",0=(\\w+)");
+    private static final Pattern BOOTSTRAP_ID = Pattern.compile(",0=(\\w+)");
 
     @TempDir
     Path directory;
 
     @Test
     void shouldNotFormAQuorumWithAnEmptiedMember() throws Exception {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
             String id = group.id(1);
             awaitRemembered(group.member(2), id);
             group.member(2).kill();
@@ -41,7 +41,7 @@ class LostDirectoryTest {
             group.member(1).kill();
             Path former = Files.move(group.member(1).dataDirectory(), directory.resolve("former"));
 
-            // With nobody to ask, the member founds the cluster again.
+            // With nobody to ask, the member bootstraps the cluster again.
             CompletableFuture<Void> refused = CompletableFuture.runAsync(() -> assertRefused(group, 1, id));
             group.member(1).await("a new log", Group.LIMIT, () -> Files.exists(ids(group.member(1))));
             CompletableFuture<Void> lagging = CompletableFuture.runAsync(() -> group.start(2));
@@ -58,15 +58,16 @@ class LostDirectoryTest {
 
     @Test
     void shouldRefuseOneRestoredMemberAndAcceptAllRestored() throws Exception {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
             String id = group.id(2);
             long cluster = group.client(0).status().getHeader().getClusterId();
             group.ctlUntilDone(0, "put", "key", "saved");
-            String founding = awaitFounding(group, 0, 1, 2);
+            String bootstrapId = awaitBootstrap(group, 0, 1, 2);
             Path backup = directory.resolve("backup.db");
             group.ctlUntilDone(0, "snapshot", "save", backup.toString());
             group.ctlUntilDone(0, "put", "key", "later");
-            assertThat(Etcdutl.ours("check", backup.toString()).success()).contains("snapshot of founding " + founding);
+            assertThat(Etcdutl.ours("check", backup.toString()).success())
+                    .contains("snapshot of bootstrap " + bootstrapId);
 
             restore(group, 2, backup);
             assertRefused(group, 2, id);
@@ -84,20 +85,21 @@ class LostDirectoryTest {
             awaitAccepted(group.member(1));
             awaitAccepted(group.member(2));
             assertThat(group.member(0).tryStart(Group.LIMIT)).endsWith("exit code 1");
-            assertThat(group.member(0).log()).contains("founded or restored twice", "of founding " + founding);
+            assertThat(group.member(0).log())
+                    .contains("bootstrapped or restored twice", "of the bootstrap with ID " + bootstrapId);
             group.ctlUntilDone(1, "put", "other", "new");
             group.member(2).kill();
             Command.Result plan = Etcdutl.ours(
                     "recover",
                     group.member(0).dataDirectory().toString(),
                     group.member(2).dataDirectory().toString());
-            assertThat(plan.out()).contains("founding: " + founding, "revision: 3\n  keys: 1\n");
-            assertThat(plan.err()).contains("are of different foundings");
+            assertThat(plan.out()).contains("bootstrap ID: " + bootstrapId, "revision: 3\n  keys: 1\n");
+            assertThat(plan.err()).contains("are of different bootstraps");
 
             restore(group, 0, backup);
             group.start(0, 2);
             assertThat(group.values(0, "")).containsExactly("saved", "new");
-            assertThat(awaitFounding(group, 0, 1, 2)).isNotEqualTo(founding);
+            assertThat(awaitBootstrap(group, 0, 1, 2)).isNotEqualTo(bootstrapId);
             group.awaitEqualStores();
         }
     }
@@ -106,8 +108,8 @@ class LostDirectoryTest {
     @Test
     @Tag("long")
     @Tag("faults")
-    void shouldRefuseTheEmptiedFounderOfAClusterThatHasGrown() {
-        try (Group group = Group.found(directory, Group.ours())) {
+    void shouldRefuseTheEmptiedInitialMemberOfAClusterThatHasGrown() {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             int second = group.prepare(Group.ours());
             group.changeUntilDone(
                     "member", "add", "m1", "--peer-urls=" + group.member(second).peerUrl());
@@ -127,7 +129,7 @@ class LostDirectoryTest {
     @Tag("long")
     @Tag("mixes")
     void shouldIdentifyEarlierDirectoriesAndKeepTheIdUnderEtcd() throws Exception {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.real())) {
             String id = group.id(1);
             for (int i = 0; i < 2; i++) {
                 group.member(i).kill();
@@ -187,13 +189,13 @@ class LostDirectoryTest {
         member.await("the ID of " + other, Group.LIMIT, () -> text(member).contains(other + "="));
     }
 
-    /** Returns the founding ID, once these members have the same. */
-    private static String awaitFounding(Group group, int... members) {
+    /** Returns the bootstrap ID, once these members have the same. */
+    private static String awaitBootstrap(Group group, int... members) {
         Set<String> found = new HashSet<>();
-        group.member(members[0]).await("one founding ID", Group.LIMIT, () -> {
+        group.member(members[0]).await("one bootstrap ID", Group.LIMIT, () -> {
             found.clear();
             for (int member : members) {
-                Matcher entry = FOUNDING.matcher(text(group.member(member)));
+                Matcher entry = BOOTSTRAP_ID.matcher(text(group.member(member)));
                 found.add(entry.find() ? entry.group(1) : "");
             }
             return found.size() == 1 && !found.contains("");

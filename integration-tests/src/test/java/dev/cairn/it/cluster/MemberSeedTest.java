@@ -46,7 +46,7 @@ class MemberSeedTest {
             List<String> flags = new ArrayList<>(PeerTls.FILES.flags());
             flags.addAll(List.of("--auto-join", "--backup-dir=" + backups, "--backup-archive"));
 
-            // Alone in its list, the first member founds the cluster that is then lost.
+            // Alone in its list, the first member bootstraps the cluster that is then lost.
             configure(first, "m0", flags, "--initial-cluster=m0=" + first.peerUrl());
             first.start();
             long lostId;

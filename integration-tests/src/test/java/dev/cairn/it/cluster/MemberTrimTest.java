@@ -40,8 +40,8 @@ class MemberTrimTest {
     @Test
     void shouldShrinkFromFiveToThreeToOneWhileAClientWrites() throws Exception {
         List<String> flags = List.of("--strict-reconfig-check=false");
-        try (Group group =
-                Group.found(directory, flags, Group.ours(), Group.ours(), Group.real(), Group.real(), Group.ours())) {
+        try (Group group = Group.bootstrap(
+                directory, flags, Group.ours(), Group.ours(), Group.real(), Group.real(), Group.ours())) {
             String learner = "http://127.0.0.1:" + Ports.next();
             group.changeUntilDone("member", "add", "m5", "--learner", "--peer-urls=" + learner);
             group.makeLeader(4);
@@ -83,7 +83,7 @@ class MemberTrimTest {
     @MostlyWaits
     void shouldRemoveNothingUnlessAllThatStayServe() throws IOException {
         try (Group group =
-                Group.found(directory, List.of("--bcrypt-cost=4"), Group.ours(), Group.real(), Group.real())) {
+                Group.bootstrap(directory, List.of("--bcrypt-cost=4"), Group.ours(), Group.real(), Group.real())) {
             String at = endpoints(group, 0) + " --wait=0s";
             String larger = keep(group, 3) + ",m3=http://127.0.0.1:1";
             // These three end at the first response, which a busy machine may delay beyond one attempt.

@@ -27,7 +27,7 @@ class MembershipChangeTest {
     @Test
     @MostlyWaits
     void shouldGrowFromOneToThreeAndShrinkAgain() {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             group.ctlUntilDone(0, "put", "alone", "v");
             for (int i = 1; i < 3; i++) {
                 join(group, group.prepare(Group.ours()));
@@ -56,7 +56,7 @@ class MembershipChangeTest {
     @Test
     @MostlyWaits
     void shouldPromoteALearnerThroughAFollower() {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
             group.ctlUntilDone(0, "put", "k", "v");
             int learner = group.prepare(Group.ours());
             group.changeUntilDone(
@@ -100,7 +100,7 @@ class MembershipChangeTest {
     @Test
     @MostlyWaits
     void shouldExplainHowToRejoinAfterDataLoss() {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
             group.ctlUntilDone(0, "put", "k", "v");
             String id = group.id(2);
             group.member(2).kill();
@@ -118,7 +118,7 @@ class MembershipChangeTest {
 
     @Test
     void shouldRejectAnUnknownMember() {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             int stranger = group.prepare(Group.ours());
             group.member(stranger).withFlags(group.flags(stranger, "existing"));
             assertThat(group.member(stranger).tryStart(Duration.ofSeconds(30))).isNotNull();
@@ -131,10 +131,10 @@ class MembershipChangeTest {
     /** A member of ours joins a cluster of etcd, and the reverse. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldJoinAClusterOfTheOtherImplementation(boolean oursFounds) {
-        Path founder = oursFounds ? Group.ours() : Group.real();
-        Path joiner = oursFounds ? Group.real() : Group.ours();
-        try (Group group = Group.found(directory, founder)) {
+    void shouldJoinAClusterOfTheOtherImplementation(boolean oursBootstraps) {
+        Path initialMember = oursBootstraps ? Group.ours() : Group.real();
+        Path joiner = oursBootstraps ? Group.real() : Group.ours();
+        try (Group group = Group.bootstrap(directory, initialMember)) {
             group.ctlUntilDone(0, "put", "before", "v");
             int joined = group.prepare(joiner);
             join(group, joined);

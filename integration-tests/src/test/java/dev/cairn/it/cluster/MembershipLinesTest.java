@@ -38,7 +38,7 @@ class MembershipLinesTest {
     }
 
     private void changeMembership(Path program) {
-        try (Group group = Group.found(directory, program, program, program)) {
+        try (Group group = Group.bootstrap(directory, program, program, program)) {
             refusePromotion(group, group.member(group.prepare(program)).peerUrl());
             refuseChangesWithoutAMember(group, group.member(3).peerUrl());
             removeLeader(group);

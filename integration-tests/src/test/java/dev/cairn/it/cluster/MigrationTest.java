@@ -36,7 +36,7 @@ class MigrationTest {
     @Tag("mixes")
     void shouldMigrateToUsAndBackUnderLoad() {
         long seed = Seed.choose();
-        try (Group group = Group.found(directory, FLAGS, Group.real(), Group.real(), Group.real());
+        try (Group group = Group.bootstrap(directory, FLAGS, Group.real(), Group.real(), Group.real());
                 Load load = Load.start(group.targets(), seed)) {
             load.awaitMore(RESPONSES, Group.LIMIT);
             for (int i = 0; i < 3; i++) {

@@ -101,7 +101,8 @@ class MixedGroupTest {
     }
 
     private void runAllSteps(Mix mix) throws Exception {
-        try (Group group = Group.found(directory, mix.peerTls, FLAGS, mix.server(0), mix.server(1), mix.server(2))) {
+        try (Group group =
+                Group.bootstrap(directory, mix.peerTls, FLAGS, mix.server(0), mix.server(1), mix.server(2))) {
             addUsers(group);
             for (int leader = 0; leader < 3; leader++) {
                 group.makeLeader(leader);

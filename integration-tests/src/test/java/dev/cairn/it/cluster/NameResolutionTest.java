@@ -30,7 +30,7 @@ class NameResolutionTest {
     @Test
     void shouldBootstrapAMixedClusterFromSrvRecords() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
                 int member = group.prepare(names.around(server));
                 String host = "m" + member + ".d.test";
@@ -63,7 +63,7 @@ class NameResolutionTest {
     @Tag("comparisons")
     void shouldRefuseRecordsAsEtcdDoes() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             List<List<String>> errors = new ArrayList<>();
             for (Path server : List.of(Group.real(), Group.ours())) {
                 int member = group.prepare(names.around(server));
@@ -92,7 +92,7 @@ class NameResolutionTest {
     @Test
     void shouldExpectCertificatesForTheDomain() throws GeneralSecurityException, IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             Authority authority = new Authority();
             Path trusted = directory.resolve("ca.pem");
             Path store = directory.resolve("ca.p12");
@@ -133,7 +133,7 @@ class NameResolutionTest {
     @Tag("long")
     @Tag("comparisons")
     void shouldReportMismatchedUrlsAsEtcdDoes() throws IOException {
-        try (Group group = Group.found(directory, Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.real())) {
             assertThat(group.ctl(0, "member", "add", "m1", "--peer-urls=http://127.0.0.1:2")
                             .exit())
                     .isZero();
@@ -164,15 +164,15 @@ class NameResolutionTest {
     @Test
     void shouldFindTheSameUrlsBehindNamesAndAddresses() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                Group group = Group.found(directory)) {
+                Group group = Group.bootstrap(directory)) {
             for (Path server : List.of(Group.real(), Group.ours())) {
                 int member = group.prepare(names.around(server));
                 names.server.host("m" + member + ".d.test", "127.0.0.1");
             }
             // Both members advertise IP addresses instead of names.
-            String founders = "m0=" + named(group, 0) + ",m1=" + named(group, 1);
+            String initialMembers = "m0=" + named(group, 0) + ",m1=" + named(group, 1);
             for (int i = 0; i < 2; i++) {
-                group.member(i).withFlags("--name=m" + i, "--initial-cluster=" + founders);
+                group.member(i).withFlags("--name=m" + i, "--initial-cluster=" + initialMembers);
             }
             group.start(0, 1);
             group.ctlUntilDone(1, "put", "k", "v");

@@ -155,7 +155,7 @@ class PeerCertificatesTest {
 
     @Test
     void shouldFormAClusterWithEtcdUnderAllRules() throws GeneralSecurityException, IOException {
-        try (Group group = Group.found(directory)) {
+        try (Group group = Group.bootstrap(directory)) {
             for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
                 group.prepare(server);
             }
@@ -194,7 +194,7 @@ class PeerCertificatesTest {
     }
 
     private List<String> taken(Path make, String... more) {
-        try (Group group = Group.found(directory)) {
+        try (Group group = Group.bootstrap(directory)) {
             ServerProcess member = group.member(group.prepare(make));
             List<String> flags = new ArrayList<>(List.of(
                     "--initial-cluster=default=" + secure(member),

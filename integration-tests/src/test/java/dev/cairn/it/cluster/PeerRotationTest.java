@@ -59,7 +59,7 @@ class PeerRotationTest {
     void shouldReplaceTheAuthorityWithoutOneFailure() throws Exception {
         Authority old = new Authority("old");
         Authority next = new Authority("next");
-        try (Group group = Group.found(directory)) {
+        try (Group group = Group.bootstrap(directory)) {
             List<String> cluster = new ArrayList<>();
             for (int i = 0; i < MEMBERS; i++) {
                 group.prepare(Group.ours());

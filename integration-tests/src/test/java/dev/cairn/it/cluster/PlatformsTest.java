@@ -67,7 +67,7 @@ class PlatformsTest {
         Command.Result prepared = run(variables, "CAIRN_PREPARE=yes");
         assertThat(prepared.success() + prepared.err()).hasLineCount(1).contains("created the class cache");
 
-        try (Group group = foundWith(variables)) {
+        try (Group group = bootstrapWith(variables)) {
             writeRestartAndCompare(group);
             for (int i = 0; i < group.size(); i++) {
                 assertThat(maps(group.member(i))).contains(jdk.toRealPath().toString(), cache + "/classes-");
@@ -123,7 +123,7 @@ class PlatformsTest {
 
     @Test
     void shouldServeWithoutUnsafe() throws Exception {
-        try (Group group = foundWith(Map.of(
+        try (Group group = bootstrapWith(Map.of(
                 "CAIRN_JAVA_HOME",
                 newestJdk(),
                 "CAIRN_CACHE",
@@ -155,7 +155,7 @@ class PlatformsTest {
         assertThat(jdks()).isNotEmpty();
         // An emulated member is about twenty times slower.
         List<String> patient = List.of("--heartbeat-interval=500", "--election-timeout=5000");
-        try (Group group = Group.found(directory, patient, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, patient, Group.ours(), Group.ours(), Group.ours())) {
             ServerProcess moved = group.member(0);
             write(group, "before/");
 
@@ -195,8 +195,8 @@ class PlatformsTest {
                 .await(LIMIT);
     }
 
-    private Group foundWith(Map<String, String> variables) {
-        return Group.found(
+    private Group bootstrapWith(Map<String, String> variables) {
+        return Group.bootstrap(
                 directory,
                 List.of(),
                 member -> member.withVariables(variables),

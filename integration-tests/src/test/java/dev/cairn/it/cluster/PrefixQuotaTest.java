@@ -51,7 +51,7 @@ class PrefixQuotaTest {
     void shouldEnforceQuotasAfterASnapshotAndARestore() {
         Path backup = directory.resolve("backup.db");
         List<String> flags = List.of("--snapshot-catchup-entries=1", "--accounting-prefixes=/team/,/none/");
-        try (Group group = Group.found(directory, flags, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, flags, Group.ours(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
             group.ctl(0, "put", "/team/a", "1").success();
             utl(group.member(0), "quota set /team/ --max-keys=100").success();
@@ -101,7 +101,7 @@ class PrefixQuotaTest {
     /** One member gets the quota and the history by a snapshot, and one counts them again after a crash. */
     @Test
     void shouldLimitHistoryAndGrantAMarginAlikeOnAllMembers() {
-        try (Group group = Group.found(
+        try (Group group = Group.bootstrap(
                 directory, List.of("--snapshot-catchup-entries=1"), Group.ours(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
             group.client(0).put("/team/pod", "x".repeat(991), 0);
@@ -146,7 +146,7 @@ class PrefixQuotaTest {
     @Test
     void shouldShowAQuotaOnlyToThoseWhoMayReadItsPrefix() throws Exception {
         List<String> flags = List.of("--accounting-prefixes=/team/", "--bcrypt-cost=4");
-        try (Group group = Group.found(directory, flags, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, flags, Group.ours())) {
             ServerProcess member = group.member(0);
             utl(member, "quota set /team/ --max-keys=1").success();
             utl(member, "quota set /hidden/ --max-keys=1").success();
@@ -173,7 +173,7 @@ class PrefixQuotaTest {
 
     @Test
     void shouldCountAPrefixThatIsTooLargeForTheShortWay() throws Exception {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             group.client(0).putMany("/large/", 21_000);
 
             assertThat(utl(group.member(0), "top /large/ -w json").success()).contains("\"keys\":21000,");
@@ -182,7 +182,7 @@ class PrefixQuotaTest {
 
     @Test
     void shouldRefuseAV2WriteWithoutLeavingItsLease() throws Exception {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             ServerProcess member = group.member(0);
             utl(member, "quota set /_cairn/v2/keys/team/ --max-bytes=1").success();
 
@@ -207,7 +207,7 @@ class PrefixQuotaTest {
     @Tag("mixes")
     void shouldSuspendTheQuotasOfABackupUntilTheLastEtcdHasMoved() {
         Path backup = directory.resolve("backup.db");
-        try (Group group = Group.found(directory.resolve("first"), Group.ours())) {
+        try (Group group = Group.bootstrap(directory.resolve("first"), Group.ours())) {
             utl(group.member(0), "quota set /team/ --max-keys=2").success();
             utl(group.member(0), "quota set /" + "p".repeat(1023) + " --max-keys=1")
                     .success();
@@ -288,7 +288,7 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldNotLetAnEtcdPassOnTheEntriesOfAFormerQuota() {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             ServerProcess first = group.member(0);
             utl(first, "quota set /team/ --max-keys=1").success();
             group.ctl(0, "put", "/team/a", "1").success();
@@ -311,7 +311,7 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldNotExportALogWithAQuotaThatIsNotAppliedYet() {
-        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours())) {
+        try (Group group = Group.bootstrapWithFailPoints(directory, List.of(), Group.ours())) {
             ServerProcess member = group.member(0);
             group.ctl(0, "put", "/team/a", "1").success();
             FailPointControl.set(member, "beforeApplyOneEntryNormal", "panic");
@@ -326,7 +326,7 @@ class PrefixQuotaTest {
 
     @Test
     void shouldNameTheMemberThatRunsEtcd() {
-        try (Group group = Group.found(directory, Group.ours(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.real())) {
             assertThat(utl(group.member(0), "quota set /team/ --max-keys=1").err())
                     .contains("(" + group.id(1) + ") runs etcd 3.7");
 
@@ -337,7 +337,7 @@ class PrefixQuotaTest {
     /** The leader's log still holds the changes of the quota, and a write that it has refused. */
     @Test
     void shouldKeepAnEtcdOutThatJoinsLater() {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             ServerProcess first = group.member(0);
             utl(first, "quota set /team/ --max-keys=1").success();
             ServerProcess etcd = group.member(group.prepare(Group.real()));

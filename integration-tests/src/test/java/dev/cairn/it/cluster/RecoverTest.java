@@ -32,7 +32,8 @@ class RecoverTest {
     @Test
     @MostlyWaits
     void shouldRecoverTheNewestLogAndKeepTheOldMembersOut() throws IOException {
-        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group =
+                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
             group.makeLeader(0);
             Client leader = group.client(0);
             long oldCluster = leader.status().getHeader().getClusterId();
@@ -113,7 +114,7 @@ class RecoverTest {
         }
     }
 
-    /** The directories of etcd have no IDs, so only their content shows the second founding. */
+    /** The directories of etcd have no IDs, so only their content shows the second bootstrap. */
     @Test
     @MostlyWaits
     void shouldNotPreferAnEmptyDirectoryOfEtcdWithAHigherTerm() throws IOException {
@@ -164,7 +165,7 @@ class RecoverTest {
     @Test
     @MostlyWaits
     void shouldTurnAStandbyIntoACluster() {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             int standby = ReplicaTest.addReplica(group, "--replica");
             Etcdutl.ours(
                             "quota",

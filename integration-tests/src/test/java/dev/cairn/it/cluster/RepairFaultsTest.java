@@ -35,7 +35,7 @@ class RepairFaultsTest {
 
     @Test
     void shouldResumeAfterACrashOfTheMemberAtEachStep() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             ServerProcess member = group.member(2);
             Repairs.damageLog(member);
@@ -66,7 +66,8 @@ class RepairFaultsTest {
 
     @Test
     void shouldResumeAfterACrashOfThePeerAtEachStep() throws IOException {
-        try (Group group = Group.foundWithFailPoints(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (Group group =
+                Group.bootstrapWithFailPoints(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             ServerProcess member = group.member(2);
             Repairs.damageLog(member);
@@ -95,7 +96,7 @@ class RepairFaultsTest {
     @Test
     void shouldRepairTwoOfFiveOneAfterTheOther() {
         List<String> flags = List.of(FLAG, EMPTY_FLAG, "--max-learners=3", "--strict-reconfig-check=false");
-        try (Group group = Group.found(directory, flags, ours(), ours(), ours(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, flags, ours(), ours(), ours(), ours(), ours())) {
             Repairs.fill(group);
             for (int i : List.of(3, 4)) {
                 group.member(i).kill();
@@ -115,10 +116,12 @@ class RepairFaultsTest {
         }
     }
 
-    /** Its flags give the ID of a founder, which the first repair has removed. No peer responds when it starts. */
+    /**
+     * Its flags give the ID of an initial member, which the first repair has removed. No peer responds when it starts.
+     */
     @Test
-    void shouldRepairAgainAMemberThatHasFoundedTheClusterAnew() {
-        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+    void shouldRepairAgainAMemberThatHasBootstrappedTheClusterAnew() {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             ServerProcess member = group.member(2);
             member.kill();
@@ -129,7 +132,7 @@ class RepairFaultsTest {
             }
 
             CompletableFuture<Void> started = CompletableFuture.runAsync(member.withoutData()::start);
-            member.await("its founding", LIMIT, () -> count(member, "starting local member") == 2);
+            member.await("its bootstrap", LIMIT, () -> count(member, "starting local member") == 2);
             group.start(0, 1);
 
             started.join();
@@ -144,7 +147,7 @@ class RepairFaultsTest {
         Path leader =
                 Path.of(System.getProperty("cairn.repair.leader", Group.real().toString()));
         List<String> flags = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
-        try (Group group = Group.found(directory, flags, leader, ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, flags, leader, ours(), ours())) {
             group.client(0).putMany("many", 2500);
             Repairs.fill(group);
             group.makeLeader(0);
@@ -163,7 +166,7 @@ class RepairFaultsTest {
 
     @Test
     void shouldReplaceAReplicaByAReplica() {
-        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
             group.client(0).put("marked", Repairs.VALUE, 0);
             int number = group.prepare(ours());
             ServerProcess replica = group.member(number);
@@ -199,7 +202,7 @@ class RepairFaultsTest {
                 "--peer-cert-file=" + directory.resolve("crt"),
                 "--peer-key-file=" + directory.resolve("key"),
                 "--peer-trusted-ca-file=" + directory.resolve("ca.crt"));
-        try (Group group = Group.found(directory, PeerTls.FILES, flags, ours(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, PeerTls.FILES, flags, ours(), ours(), ours())) {
             Repairs.fill(group);
             ServerProcess member = group.member(2);
             member.kill();

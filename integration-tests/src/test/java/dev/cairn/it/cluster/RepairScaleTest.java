@@ -42,7 +42,7 @@ class RepairScaleTest {
         // With a short log, the learner receives the store, as it does in a cluster that has run for some time.
         List<String> flags =
                 List.of(Repairs.FLAG, Repairs.EMPTY_FLAG, "--snapshot-count=1000", "--snapshot-catchup-entries=500");
-        try (Group group = Group.found(directory, flags, ours(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, flags, ours(), ours(), ours())) {
             group.makeLeader(0);
             Random random = new Random(1);
             byte[] value = new byte[VALUE_BYTES];

@@ -41,7 +41,7 @@ class RepairTest {
     @Test
     void shouldRepairARunningLeaderAndAnEmptiedMemberInTheirProcesses() {
         try (Group group = Group.unstarted(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
-            // The second founder meets a member without a quorum, and the third one a cluster that serves.
+            // The second initial member meets a member without a quorum, and the third one a cluster that serves.
             CompletableFuture<Void> first = CompletableFuture.runAsync(() -> group.start(0));
             await().atMost(LIMIT)
                     .ignoreException(UncheckedIOException.class)
@@ -85,7 +85,7 @@ class RepairTest {
     @Tag("long")
     @Tag("mixes")
     void shouldRepairBesideAnEtcdLeaderWithUsersCertificatesAndAnAlarm() throws IOException {
-        try (Group group = Group.found(directory, PeerTls.FILES, List.of(), real(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, PeerTls.FILES, List.of(), real(), ours(), ours())) {
             Repairs.fill(group);
             group.makeLeader(0);
             String alarm = "{\"action\":\"ACTIVATE\",\"alarm\":\"CORRUPT\",\"memberID\":\""
@@ -146,7 +146,7 @@ class RepairTest {
     @Tag("long")
     @Tag("faults")
     void shouldReplaceAnOlderCopyAndAVolumeThatReturnsAfterItsRepair() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             group.makeLeader(0);
             ServerProcess member = group.member(2);
             Path ids = member.dataDirectory().resolve("member/wal/directory-ids");
@@ -183,7 +183,7 @@ class RepairTest {
 
     @Test
     void shouldKeepItsFilesWithoutAQuorumAndStayOutAfterItsRemoval() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             String id = group.id(2);
             ServerProcess damaged = group.member(2);
@@ -216,7 +216,7 @@ class RepairTest {
 
     @Test
     void shouldLeaveAMissingVolumeAndAMemberThatNoStoreCouldReach() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG), ours(), ours(), ours())) {
             Repairs.fill(group);
             group.makeLeader(0);
             List<String> before = Repairs.members(group, 0);
@@ -240,7 +240,7 @@ class RepairTest {
 
     @Test
     void shouldLeaveTheOnlyMemberAlone() throws IOException {
-        try (Group group = Group.found(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
             ServerProcess member = group.member(0);
             group.client(0).put("marked", VALUE, 0);
             group.client(0).put("later", "v".repeat(5000), 0);

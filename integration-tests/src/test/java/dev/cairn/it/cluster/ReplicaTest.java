@@ -34,7 +34,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldServeBesideEtcd() {
-        try (Group group = Group.found(directory, Group.real(), Group.real(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.real(), Group.real(), Group.real())) {
             int replica = addReplica(group, "--replica");
             assertServes(group, replica);
 
@@ -53,7 +53,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldServeBesideCairn() {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             assertServes(group, addReplica(group, "--replica"));
         }
     }
@@ -61,7 +61,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldNotBeReadyWithoutTheLeaderAndVoteOnlyWhenPromoted() {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             int number = addReplica(group, "--replica", "--replica-max-lag=2s");
             ServerProcess replica = group.member(number);
             awaitPage(replica, "/readyz?verbose", "200 ", "[+]non_learner ok", "[+]replica_lag ok");
@@ -101,7 +101,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopAndLeaveEtcdAloneIfItsQuotaIsTooSmall() throws IOException {
-        try (Group group = Group.found(directory, Group.real())) {
+        try (Group group = Group.bootstrap(directory, Group.real())) {
             Path password = Files.writeString(directory.resolve("password"), "secret");
             int number = addReplica(
                     group, "--replica", "--quota-backend-bytes=1000000", "--initial-root-password-file=" + password);
@@ -119,7 +119,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopAndLeaveEtcdAloneIfItsDataDiffers() throws Exception {
-        try (Group group = Group.found(directory, List.of("--corrupt-check-time=1s"), Group.real())) {
+        try (Group group = Group.bootstrap(directory, List.of("--corrupt-check-time=1s"), Group.real())) {
             int number = addDamagedLearner(group);
             ServerProcess replica = group.member(number);
             replica.withProgram(Group.ours())
@@ -138,7 +138,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldRaiseNoAlarmForTheDataOfALearnerUntilItVotes() throws Exception {
-        try (Group group = Group.found(directory, List.of("--corrupt-check-time=1s"), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, List.of("--corrupt-check-time=1s"), Group.ours())) {
             int number = addDamagedLearner(group);
             group.start(number);
             ServerProcess leader = group.member(0);

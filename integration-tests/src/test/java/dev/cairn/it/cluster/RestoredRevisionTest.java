@@ -24,7 +24,7 @@ class RestoredRevisionTest {
 
     /** Returns the revision of a write after the snapshot. */
     private long saveAndWriteOn() {
-        try (Group old = Group.found(directory.resolve("old"), Group.real())) {
+        try (Group old = Group.bootstrap(directory.resolve("old"), Group.real())) {
             old.client(0).put("key", "saved", 0);
             old.ctl(0, "snapshot", "save", snapshot().toString()).success();
             old.client(0).put("key", "undone", 0);

@@ -22,7 +22,8 @@ class SlowApplyRenewalTest {
 
     @Test
     void shouldRenewAllButTheRevokedLease() {
-        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group =
+                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
             int leading = group.awaitLeader();
             try (Client leader = new Client(group.member(leading));
                     Client follower = new Client(group.member((leading + 1) % 3))) {

@@ -28,7 +28,8 @@ class SlowApplyTokenTest {
 
     @Test
     void shouldWaitForTheEntryOfAToken() {
-        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group =
+                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
             int leader = group.awaitLeader();
             int follower = (leader + 1) % 3;
             group.ctl(follower, "put", "key", "value").success();

@@ -48,8 +48,8 @@ class SnapshotCatchUpTest {
         return ours ? Group.ours() : Group.real();
     }
 
-    private Group found(boolean leader, boolean lagging) {
-        Group group = Group.found(directory, FLAGS, server(leader), Group.real(), server(lagging));
+    private Group bootstrap(boolean leader, boolean lagging) {
+        Group group = Group.bootstrap(directory, FLAGS, server(leader), Group.real(), server(lagging));
         group.makeLeader(0);
         return group;
     }
@@ -76,7 +76,7 @@ class SnapshotCatchUpTest {
     @ParameterizedTest
     @MethodSource("pairs")
     void shouldCatchUpWhileItServes(boolean leader, boolean lagging) throws Exception {
-        try (Group group = found(leader, lagging)) {
+        try (Group group = bootstrap(leader, lagging)) {
             Command watch = Command.start(Command.etcdctl(group.member(2), "watch", "--prefix", "missed-", "--rev=2"));
             try {
                 group.client(0).putMany("missed-a", 100);
@@ -103,7 +103,7 @@ class SnapshotCatchUpTest {
 
     @Test
     void shouldLeaveTheSnapshotToAnotherLeaderIfItsStoreIsDamaged() throws Exception {
-        try (Group group = found(true, false)) {
+        try (Group group = bootstrap(true, false)) {
             ServerProcess damaged = group.member(0);
             Repairs.fill(group);
             group.member(2).kill();
@@ -122,7 +122,7 @@ class SnapshotCatchUpTest {
 
     @Test
     void shouldNeedNoSnapshotAfterAShortAbsenceByDefault() throws Exception {
-        try (Group group = Group.found(directory, Group.ours(), Group.real(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.real(), Group.ours())) {
             group.makeLeader(0);
             group.member(2).kill();
             group.client(0).putMany("missed-", 8000);
@@ -139,7 +139,7 @@ class SnapshotCatchUpTest {
     void shouldRecoverFromKillsWhileItCatchesUp() throws Exception {
         long seed = Seed.choose();
         Random random = new Random(seed);
-        try (Group group = found(true, true)) {
+        try (Group group = bootstrap(true, true)) {
             group.client(0).putMany("before-", 200);
             group.member(2).kill();
             group.client(0).putMany("missed-", MISSED);

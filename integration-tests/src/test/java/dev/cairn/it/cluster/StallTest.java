@@ -89,7 +89,8 @@ class StallTest {
 
     @Test
     void shouldTransferLeadershipWhenTheApplyLoopStalls() {
-        try (Group group = Group.foundWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group =
+                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
             int leader = group.awaitLeader();
             ServerProcess stuck = group.member(leader);
             FailPointControl.set(stuck, "beforeApplyOneEntryNormal", FOREVER);
@@ -166,7 +167,7 @@ class StallTest {
 
     @Test
     void shouldRenewAtTheNewLeaderWhenTheOldOneIsFrozen() {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
             int leader = group.awaitLeader();
             Client follower = group.client((leader + 1) % 3);
             long lease = follower.grant(3);

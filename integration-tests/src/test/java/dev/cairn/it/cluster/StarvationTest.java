@@ -29,8 +29,8 @@ class StarvationTest {
     @Tag("long")
     @Tag("scale")
     void shouldServeOthersWhileListsAreQueued(@TempDir Path directory) throws Exception {
-        try (Group group =
-                Group.found(directory, List.of("--election-timeout=2000"), Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(
+                directory, List.of("--election-timeout=2000"), Group.ours(), Group.ours(), Group.ours())) {
             ServerProcess leader = group.member(group.awaitLeader());
             ManagedChannel busy = NettyChannelBuilder.forTarget(leader.target())
                     .usePlaintext()

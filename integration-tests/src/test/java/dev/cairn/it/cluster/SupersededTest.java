@@ -36,7 +36,7 @@ class SupersededTest {
     @Test
     @MostlyWaits
     void shouldKeepAVoterDownWhoseStandbyWasRecovered() throws IOException {
-        try (Group group = Group.found(directory, Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours())) {
             int standby = ReplicaTest.addReplica(group, "--replica");
             // Commits the members. In its first 100 ms, a member has them only in its log.
             group.ctl(standby, "defrag").success();
@@ -63,7 +63,7 @@ class SupersededTest {
     @Test
     @MostlyWaits
     void shouldStopADrillInsteadOfTheClusterThatCallsIt() throws IOException {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
             ServerProcess drill = group.member(0);
             LostDirectoryTest.awaitAccepted(drill);
             drill.kill();
@@ -89,7 +89,7 @@ class SupersededTest {
     @Test
     @MostlyWaits
     void shouldNotServeTwoClustersThatWereForcedFromOne() {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours())) {
             for (int i = 0; i < 2; i++) {
                 group.ctl(i, "defrag").success();
             }
@@ -109,7 +109,7 @@ class SupersededTest {
     @Test
     @MostlyWaits
     void shouldForceOnceAndPassTheRecordOn() {
-        try (Group group = Group.found(directory, Group.ours(), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
             group.ctlUntilDone(0, "put", "k", "old");
             for (int i = 0; i < 3; i++) {
                 group.member(i).kill();

@@ -25,7 +25,8 @@ class ConsoleClusterTest {
     @Test
     void shouldNameEachFaultOnTheFirstScreen(@TempDir Path directory) throws IOException {
         try (Browser browser = new Browser(directory);
-                Group group = Group.found(directory, List.of(), Group.ours(), Group.ours(), Programs.real("etcd"))) {
+                Group group =
+                        Group.bootstrap(directory, List.of(), Group.ours(), Group.ours(), Programs.real("etcd"))) {
             group.member(0).kill();
             group.member(0)
                     .withFlags(

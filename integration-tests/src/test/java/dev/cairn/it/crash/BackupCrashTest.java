@@ -201,7 +201,7 @@ class BackupCrashTest {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         TreeMap<Long, Map<String, KeyValue>> seen = new TreeMap<>();
         Path ours = Programs.ours();
-        try (Group group = Group.found(
+        try (Group group = Group.bootstrap(
                 directory,
                 List.of("--backup-dir=" + backups, "--backup-interval=1h", "--backup-archive"),
                 ours,

@@ -52,8 +52,8 @@ class GroupFailPointsTest {
         random = new Random(seed);
     }
 
-    private Group found() {
-        return Group.foundWithFailPoints(directory, FLAGS, Group.ours(), Group.ours(), Group.ours());
+    private Group bootstrap() {
+        return Group.bootstrapWithFailPoints(directory, FLAGS, Group.ours(), Group.ours(), Group.ours());
     }
 
     private void write(Group group, int to, String round, int count) throws InterruptedException {
@@ -96,7 +96,7 @@ class GroupFailPointsTest {
     @Tag("long")
     @Tag("crashes")
     void shouldLoseNothingWhereverAFollowerDies() throws InterruptedException {
-        try (Group group = found()) {
+        try (Group group = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (FailPoint point : List.of(
                         FailPoint.RAFT_BEFORE_FOLLOWER_SEND,
@@ -116,7 +116,7 @@ class GroupFailPointsTest {
 
     @Test
     void shouldLoseNothingWhereverTheLeaderDies() throws InterruptedException {
-        try (Group group = found()) {
+        try (Group group = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (FailPoint point : List.of(
                         FailPoint.RAFT_BEFORE_LEADER_SEND, FailPoint.RAFT_BEFORE_SAVE, FailPoint.WAL_BEFORE_SYNC)) {
@@ -155,7 +155,7 @@ class GroupFailPointsTest {
     @Tag("crashes")
     void shouldTakeASnapshotWhereverItDiesOverIt() throws InterruptedException {
         int turn = 0;
-        try (Group group = found()) {
+        try (Group group = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (List<FailPoint> points : List.of(
                         List.of(
@@ -195,7 +195,7 @@ class GroupFailPointsTest {
     @Test
     void shouldRefuseASnapshotWhoseDirectoryCannotBeSynced() throws InterruptedException {
         String point = FailPoint.SNAP_DB_DIR_SYNC_ERROR.etcdName();
-        try (Group group = found()) {
+        try (Group group = bootstrap()) {
             group.makeLeader(0);
             group.member(2).kill();
             write(group, 0, point, MISSED);
@@ -216,7 +216,7 @@ class GroupFailPointsTest {
     @Tag("long")
     @Tag("faults")
     void shouldHearNothingWhileItDropsWhatComes() {
-        try (Group group = found()) {
+        try (Group group = bootstrap()) {
             group.makeLeader(0);
             group.ctlUntilDone(0, "put", "key", "before");
             await("the write at m2").atMost(LIMIT).until(() -> ownValue(group).equals("before"));

@@ -46,7 +46,7 @@ final class Servers implements Closeable {
                 "-XX:MaxRAM=" + load.memoryMib() + "m " + load.cores().javaOption(),
                 "GOMAXPROCS",
                 Integer.toString(load.cores().count()));
-        group = Group.found(directory, List.of());
+        group = Group.bootstrap(directory, List.of());
     }
 
     /** Starts the members. If the load has one that catches up, it is stopped again. */

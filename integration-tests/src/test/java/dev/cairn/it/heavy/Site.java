@@ -64,7 +64,7 @@ final class Site implements AutoCloseable {
 
     Site(Path directory) {
         this.directory = directory;
-        group = Group.found(directory, List.of());
+        group = Group.bootstrap(directory, List.of());
         MEMBERS.forEach(number -> group.prepare(Programs.ours()));
         channel = NettyChannelBuilder.forTarget(group.member(LEADER).target())
                 .usePlaintext()

@@ -232,7 +232,7 @@ class ClientFaultsTest {
     @Test
     @MostlyWaits
     void shouldOutlastFaultsOfItsMembers() throws Exception {
-        Group group = own(Group.found(directory, List.of(), program, program, program));
+        Group group = own(Group.bootstrap(directory, List.of(), program, program, program));
         leaveAFrozenMember(group);
         loseTheQuorum(group);
         keepTheHistory(group);

@@ -5,11 +5,11 @@ import static java.util.Comparator.comparingLong;
 import dev.cairn.it.life.Observation.Acknowledged;
 import dev.cairn.it.life.Observation.Call;
 import dev.cairn.it.life.Observation.Event;
+import dev.cairn.it.life.Observation.LockHold;
 import dev.cairn.it.life.Observation.Read;
 import dev.cairn.it.life.Observation.Restore;
 import dev.cairn.it.life.Observation.Slots;
 import dev.cairn.it.life.Observation.Stored;
-import dev.cairn.it.life.Observation.Tenure;
 import dev.cairn.it.life.Observation.Unknown;
 import dev.cairn.it.life.Observation.View;
 import dev.cairn.it.life.Observation.WatchBegan;
@@ -78,7 +78,7 @@ final class Checker {
     }
 
     private void checkAllWorkWasDone(History client) {
-        Stream.of(Acknowledged.class, Read.class, Event.class, View.class, Tenure.class)
+        Stream.of(Acknowledged.class, Read.class, Event.class, View.class, LockHold.class)
                 .filter(kind -> client.all(kind).isEmpty())
                 .forEach(kind -> report(client.name() + " has recorded no " + kind.getSimpleName()));
     }
@@ -142,11 +142,11 @@ final class Checker {
     }
 
     private void checkLock() {
-        List<Tenure> tenures =
-                ofClients(Tenure.class).sorted(comparingLong(Tenure::begin)).toList();
-        for (int i = 1; i < tenures.size(); i++) {
-            Tenure earlier = tenures.get(i - 1);
-            Tenure later = tenures.get(i);
+        List<LockHold> holds =
+                ofClients(LockHold.class).sorted(comparingLong(LockHold::begin)).toList();
+        for (int i = 1; i < holds.size(); i++) {
+            LockHold earlier = holds.get(i - 1);
+            LockHold later = holds.get(i);
             if (later.begin() <= earlier.end()) {
                 report("the lock had two holders: " + earlier + " and " + later);
             }

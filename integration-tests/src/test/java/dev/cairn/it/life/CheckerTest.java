@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Doctors a sound history in one place at a time, and expects the checker to name the broken promise. */
+/** Doctors a valid history in one place at a time, and expects the checker to name the broken promise. */
 class CheckerTest {
     /** The restore of revision 12 undoes go-3, and go-4 of which only a read knows. */
     private static final String SCRIPT = """
@@ -30,7 +30,7 @@ class CheckerTest {
             view 11 go-0@10 go-1@11
             read 32 33 13 go-0@10 go-1@11 go-2@12 go-3@13
             read 40 41 14 go-1@11 go-2@12 go-3@13 go-4@14
-            tenure 10 20 5
+            hold 10 20 5
             ended COMPACTED
             watch 2000000000
             view 2000000000 go-0@10 go-1@11 go-2@12
@@ -40,12 +40,12 @@ class CheckerTest {
             event go-5@2000000001
             event go-6@2000000002
             view 2000000002 go-0@10 go-5@2000000001 go-6@2000000002
-            tenure 80 90 2000000003
+            hold 80 90 2000000003
             stopped
             """;
 
     @Test
-    void shouldAcceptASoundHistory() {
+    void shouldAcceptAValidHistory() {
         assertThat(violations(SCRIPT, CLIENT)).isEmpty();
     }
 
@@ -60,8 +60,8 @@ class CheckerTest {
             restore 12       | restore 11             | go-2@12 has survived the restore
             restore 12       | restore 14             | had no write to undo
             """)
-    void shouldRejectADoctoredStore(String sound, String doctored, String violation) {
-        assertThat(violations(SCRIPT.replace(sound, doctored), CLIENT)).anyMatch(each -> each.contains(violation));
+    void shouldRejectADoctoredStore(String valid, String doctored, String violation) {
+        assertThat(violations(SCRIPT.replace(valid, doctored), CLIENT)).anyMatch(each -> each.contains(violation));
     }
 
     @ParameterizedTest
@@ -79,9 +79,9 @@ class CheckerTest {
             view 2000000000 .*  | $0 go-3@13                            | but that revision has
             view 2000000000 .*  | view 10 go-0@10                       | went back
             view 2000000002 .*  | ''                                    | the cache of go has stopped
-            tenure 80           | tenure 19                             | two holders
+            hold 80           | hold 19                             | two holders
             2000000003          | 5                                     | did not grow
-            tenure .*           | ''                                    | has recorded no Tenure
+            hold .*           | ''                                    | has recorded no LockHold
             """)
     void shouldRejectADoctoredClient(String pattern, String replacement, String violation) {
         String doctored = CLIENT.replaceAll(pattern, replacement).replaceAll("\n+", "\n");

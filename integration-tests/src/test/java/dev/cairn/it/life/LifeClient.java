@@ -151,7 +151,7 @@ final class LifeClient {
         }
     }
 
-    /** The tenure lasts as long as the client claims to hold the lock, without a confirmation by the cluster. */
+    /** The hold lasts as long as the client claims to hold the lock, without a confirmation by the cluster. */
     private void lock() throws InterruptedException {
         try (Lock lock = client.lock(LOCK)) {
             long begin = System.nanoTime();
@@ -162,7 +162,7 @@ final class LifeClient {
                 end = lock.isHeld() ? now : end;
             }
             if (end != begin) {
-                record("tenure", begin, end, lock.fencingToken());
+                record("hold", begin, end, lock.fencingToken());
             }
         }
     }

@@ -66,7 +66,7 @@ sealed interface Observation {
     record WatchEnded(String reason) implements Observation {}
 
     /** The client has held the lock for at least this time. */
-    record Tenure(long begin, long end, long fencingToken) implements Observation {}
+    record LockHold(long begin, long end, long fencingToken) implements Observation {}
 
     /** The script has run one of its steps. */
     record Step(long begin, long end, String name) implements Observation {}
@@ -89,7 +89,7 @@ sealed interface Observation {
             case "watch" -> new WatchBegan(parseLong(words[1]));
             case "event" -> new Event(Write.parse(words[1]));
             case "ended" -> new WatchEnded(words[1]);
-            case "tenure" -> new Tenure(parseLong(words[1]), parseLong(words[2]), parseLong(words[3]));
+            case "hold" -> new LockHold(parseLong(words[1]), parseLong(words[2]), parseLong(words[3]));
             case "step" -> new Step(parseLong(words[1]), parseLong(words[2]), words[3]);
             case "restore" -> new Restore(parseLong(words[1]));
             case "stored" -> new Stored(from(1, words));

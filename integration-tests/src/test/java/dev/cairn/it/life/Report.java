@@ -2,10 +2,10 @@ package dev.cairn.it.life;
 
 import dev.cairn.it.life.Observation.Acknowledged;
 import dev.cairn.it.life.Observation.Event;
+import dev.cairn.it.life.Observation.LockHold;
 import dev.cairn.it.life.Observation.Read;
 import dev.cairn.it.life.Observation.Refused;
 import dev.cairn.it.life.Observation.Step;
-import dev.cairn.it.life.Observation.Tenure;
 import dev.cairn.it.life.Observation.Unknown;
 import dev.cairn.it.life.Observation.View;
 import java.io.IOException;
@@ -66,7 +66,7 @@ final class Report {
 
     private static void printVolume(History client) {
         System.out.printf(
-                "%s: %d writes acknowledged, %d unknown, %d refused; %d reads, %d events, %d views, %d tenures%n",
+                "%s: %d writes acknowledged, %d unknown, %d refused; %d reads, %d events, %d views, %d lock holds%n",
                 client.name(),
                 client.all(Acknowledged.class).size(),
                 client.all(Unknown.class).size(),
@@ -74,6 +74,6 @@ final class Report {
                 client.all(Read.class).size(),
                 client.all(Event.class).size(),
                 client.all(View.class).size(),
-                client.all(Tenure.class).size());
+                client.all(LockHold.class).size());
     }
 }

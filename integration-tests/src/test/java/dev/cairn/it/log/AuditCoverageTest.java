@@ -130,7 +130,7 @@ class AuditCoverageTest {
     /** The member that has proposed the end of a lease may be gone when it is applied. */
     @Test
     void shouldNameTheKeysOfALeaseOnTheOtherMembersToo() {
-        try (Group group = Group.found(directory, List.of("--audit-log=log"), Group.ours(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, List.of("--audit-log=log"), Group.ours(), Group.ours())) {
             group.awaitLeader();
             call(group.member(0), "lease/grant", "{'ID':1,'TTL':600}");
             call(group.member(0), "kv/put", "{'key':</leased>,'lease':1}");

@@ -109,7 +109,7 @@ class LogMessagesTest {
                 "--quota-backend-bytes=" + (4 << 20),
                 "--warning-apply-duration=1ns",
                 "--warning-unary-request-duration=1ns");
-        try (Group group = Group.found(directory, flags, Programs.ours(), Programs.ours(), Programs.ours())) {
+        try (Group group = Group.bootstrap(directory, flags, Programs.ours(), Programs.ours(), Programs.ours())) {
             awaitLines(group, START);
 
             for (int i = 0; i < 50; i++) {

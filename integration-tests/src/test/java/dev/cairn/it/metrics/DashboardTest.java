@@ -50,13 +50,13 @@ class DashboardTest {
         Path program = Prometheus.program("prometheus");
         assumeTrue(program != null, "Skipped: no prometheus on the PATH (Debian package prometheus)");
         List<String> flags = List.of("--metrics=extensive");
-        try (Group real = Group.found(
+        try (Group real = Group.bootstrap(
                         directory.resolve("real"),
                         flags,
                         Programs.real("etcd"),
                         Programs.real("etcd"),
                         Programs.real("etcd"));
-                Group ours = Group.found(
+                Group ours = Group.bootstrap(
                         directory.resolve("ours"), flags, Programs.ours(), Programs.ours(), Programs.ours());
                 Prometheus prometheus = Prometheus.start(
                         Objects.requireNonNull(program),

@@ -123,7 +123,7 @@ class MetricNamesTest {
     private static Scrape underLoad(Path directory, Path server) {
         List<String> flags = List.of(
                 "--metrics=extensive", "--snapshot-count=20", "--snapshot-catchup-entries=5", "--max-snapshots=1");
-        try (Group group = Group.found(directory, flags, server, server, server)) {
+        try (Group group = Group.bootstrap(directory, flags, server, server, server)) {
             group.makeLeader(0);
             group.member(2).kill();
             Calls.write(group.member(0), WRITES);

@@ -27,7 +27,7 @@ final class Deployment {
     /** The uses of names. */
     enum Use {
         /** Three members dial each other, and compare their names with the addresses that they advertise. */
-        FOUNDING,
+        BOOTSTRAP,
         /** Three members restart. Their certificate has names but no addresses, and there is no reverse zone. */
         RESTART_WITH_TLS,
         /** Three members have a certificate that only a reverse lookup can match. */
@@ -72,7 +72,7 @@ final class Deployment {
     /** Returns whether all processes become healthy under the faults of the site. */
     boolean becomesHealthy(Use use) throws IOException {
         return switch (use) {
-            case FOUNDING -> {
+            case BOOTSTRAP -> {
                 prepare(3, List.of());
                 configure(i -> List.of(initialCluster(site::name)));
                 yield start(members);

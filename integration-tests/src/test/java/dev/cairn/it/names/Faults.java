@@ -10,7 +10,7 @@ import java.util.Random;
  *
  * @param servers the conduct of each name server, in the order of {@code resolv.conf}
  * @param settings the other lines of that file
- * @param elsewhere the conduct of a sound server for names outside the cluster's domain, and for reverse lookups
+ * @param elsewhere the conduct of a healthy server for names outside the cluster's domain, and for reverse lookups
  * @param lasting whether the faults stay; otherwise they end a few seconds after the first query
  */
 record Faults(List<Conduct> servers, List<String> settings, Conduct elsewhere, boolean lasting) {
@@ -26,7 +26,7 @@ record Faults(List<Conduct> servers, List<String> settings, Conduct elsewhere, b
         }
         boolean lasting = !servers.contains(Conduct.STALE) && random.nextInt(3) > 0;
         if (lasting) {
-            servers.set(servers.size() - 1, pick(random, List.of(Conduct.SOUND, Conduct.SOUND, Conduct.SLOW)));
+            servers.set(servers.size() - 1, pick(random, List.of(Conduct.HEALTHY, Conduct.HEALTHY, Conduct.SLOW)));
         }
         List<String> settings = List.of(
                 pick(random, List.of("", "domain cluster.test", SEARCH)),
@@ -34,7 +34,7 @@ record Faults(List<Conduct> servers, List<String> settings, Conduct elsewhere, b
                         + pick(random, List.of("", " attempts:1", " attempts:3"))
                         + pick(random, List.of("", " ndots:5"))
                         + pick(random, List.of("", "", " rotate", " single-request")));
-        Conduct elsewhere = random.nextBoolean() ? Conduct.SOUND : pick(random, List.of(Conduct.values()));
+        Conduct elsewhere = random.nextBoolean() ? Conduct.HEALTHY : pick(random, List.of(Conduct.values()));
         return new Faults(servers, settings, elsewhere, lasting);
     }
 

@@ -1,8 +1,8 @@
 package dev.cairn.it.names;
 
+import static dev.cairn.testing.dns.NameServer.Conduct.HEALTHY;
 import static dev.cairn.testing.dns.NameServer.Conduct.REFUSING;
 import static dev.cairn.testing.dns.NameServer.Conduct.SILENT;
-import static dev.cairn.testing.dns.NameServer.Conduct.SOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -47,11 +47,11 @@ class NameFaultsTest {
     Path directory;
 
     private static Faults firstIsSilent(String... settings) {
-        return new Faults(List.of(SILENT, SOUND), List.of(settings), SOUND, true);
+        return new Faults(List.of(SILENT, HEALTHY), List.of(settings), HEALTHY, true);
     }
 
     private static Faults otherDomains(Conduct conduct, String... settings) {
-        return new Faults(List.of(SOUND), List.of(settings), conduct, true);
+        return new Faults(List.of(HEALTHY), List.of(settings), conduct, true);
     }
 
     @Test
@@ -68,8 +68,8 @@ class NameFaultsTest {
 
     static Stream<Arguments> chosenFaults() {
         return Stream.of(
-                arguments(Use.SRV_DISCOVERY, otherDomains(SOUND, Faults.TCP_ONLY)),
-                arguments(Use.WILDCARD_TLS, otherDomains(SOUND, Faults.TCP_ONLY)),
+                arguments(Use.SRV_DISCOVERY, otherDomains(HEALTHY, Faults.TCP_ONLY)),
+                arguments(Use.WILDCARD_TLS, otherDomains(HEALTHY, Faults.TCP_ONLY)),
                 arguments(Use.RESTART_WITH_TLS, firstIsSilent("options timeout:1")),
                 arguments(Use.V3_DISCOVERY, otherDomains(REFUSING, Faults.SEARCH)),
                 arguments(Use.RESTART_WITH_TLS, firstIsSilent()),
@@ -84,9 +84,9 @@ class NameFaultsTest {
         List<Faults> kinds = List.of(
                 firstIsSilent(),
                 firstIsSilent("options timeout:4"),
-                new Faults(List.of(Conduct.FAILING, Conduct.SLOW), List.of(), SOUND, true),
-                new Faults(List.of(Conduct.STALE), List.of(), SOUND, false),
-                new Faults(List.of(Conduct.FAILING), List.of(), SOUND, false),
+                new Faults(List.of(Conduct.FAILING, Conduct.SLOW), List.of(), HEALTHY, true),
+                new Faults(List.of(Conduct.STALE), List.of(), HEALTHY, false),
+                new Faults(List.of(Conduct.FAILING), List.of(), HEALTHY, false),
                 otherDomains(REFUSING, Faults.SEARCH));
         return Stream.of(
                         Use.V2_DISCOVERY,

@@ -41,7 +41,7 @@ final class Site implements AutoCloseable {
     Site(Path directory, Faults faults) throws IOException {
         this.directory = Files.createDirectories(directory);
         this.faults = faults;
-        this.group = Group.found(directory, List.of());
+        this.group = Group.bootstrap(directory, List.of());
         // All addresses in 127/8 are local; random ones avoid conflicts with other tests.
         String network = "127." + ThreadLocalRandom.current().nextInt(1, 255) + "."
                 + ThreadLocalRandom.current().nextInt(255) + ".";
@@ -69,17 +69,17 @@ final class Site implements AutoCloseable {
 
     private Conduct treat(String name, Conduct conduct) {
         if (!faulty) {
-            return Conduct.SOUND;
+            return Conduct.HEALTHY;
         }
         asked.add(name);
         firstQueryNanos.complete(System.nanoTime());
         if (!faults.lasting() && sinceFirstQuery().compareTo(PASSING_FAULTS) > 0) {
-            return Conduct.SOUND;
+            return Conduct.HEALTHY;
         }
-        return conduct == Conduct.SOUND && !name.endsWith(DOMAIN) ? faults.elsewhere() : conduct;
+        return conduct == Conduct.HEALTHY && !name.endsWith(DOMAIN) ? faults.elsewhere() : conduct;
     }
 
-    /** Until this call, all name servers are sound. */
+    /** Until this call, all name servers are healthy. */
     void beginFaults() {
         faulty = true;
     }

@@ -42,7 +42,7 @@ class BackupManualTest {
     private List<String> blocks = List.of();
 
     @BeforeEach
-    void foundCluster() throws IOException {
+    void bootstrapCluster() throws IOException {
         runbooks = RunbookPage.read();
         blocks = RunbookPage.blocks(Files.readString(Programs.repository().resolve("docs/operate/backup.md")));
         for (String name : List.of("a", "b", "c")) {

@@ -48,7 +48,7 @@ class ConfigurationFileManualTest {
     private Machine c;
 
     @BeforeEach
-    void foundCluster() throws IOException {
+    void bootstrapCluster() throws IOException {
         page = RunbookPage.read("docs/operate/configuration-file.md");
         runbooks = RunbookPage.read();
         a = new Machine(directory, "a");

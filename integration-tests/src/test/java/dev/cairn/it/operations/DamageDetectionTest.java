@@ -88,7 +88,7 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldRepairWhatTheScrubFindsOnlyBesideAQuorum() {
-        try (Group group = found("--scrub-interval=200ms")) {
+        try (Group group = bootstrap("--scrub-interval=200ms")) {
             String id = group.id(0);
             group.member(2).kill();
             FileDamage.LOG.inflict(group.member(0).dataDirectory());
@@ -106,7 +106,7 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldRepairAStoreThatEndsTheProcess() throws IOException {
-        try (Group group = found()) {
+        try (Group group = bootstrap()) {
             String id = group.id(0);
             ServerProcess member = group.member(0);
             member.terminate(LIMIT);
@@ -121,7 +121,8 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldNotReplaceAMemberWhileTheLeaderDiffers() throws KvException {
-        try (Group group = found("--repair-empty-data-dir", "--snapshot-count=10", "--snapshot-catchup-entries=5")) {
+        try (Group group =
+                bootstrap("--repair-empty-data-dir", "--snapshot-count=10", "--snapshot-catchup-entries=5")) {
             for (int i = 0; i < 30; i++) {
                 group.ctlUntilDone(0, "put", "key", "value");
             }
@@ -145,10 +146,10 @@ class DamageDetectionTest {
         }
     }
 
-    private Group found(String... flags) {
+    private Group bootstrap(String... flags) {
         List<String> all = new ArrayList<>(List.of(flags));
         all.add("--auto-repair");
-        Group group = Group.found(directory, all, Group.ours(), Group.ours(), Group.ours());
+        Group group = Group.bootstrap(directory, all, Group.ours(), Group.ours(), Group.ours());
         group.ctlUntilDone(0, "put", "key", "value");
         group.awaitEqualStores();
         return group;

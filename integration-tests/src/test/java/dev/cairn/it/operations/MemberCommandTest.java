@@ -29,7 +29,7 @@ class MemberCommandTest {
     @MostlyWaits
     void shouldReplaceAMemberOfEtcdWithoutRiskingTheQuorum() {
         try (Group group =
-                Group.found(directory, List.of("--bcrypt-cost=4"), Group.real(), Group.real(), Group.real())) {
+                Group.bootstrap(directory, List.of("--bcrypt-cost=4"), Group.real(), Group.real(), Group.real())) {
             ServerProcess lost = group.member(2);
             String oldId = group.id(2);
             String cluster = " --user=root:secret --endpoints=" + lost.clientUrl() + ","
@@ -101,7 +101,7 @@ class MemberCommandTest {
     void shouldRestoreBesideASeparateWalAndKeepTheOldFiles() throws IOException {
         Path wal = directory.resolve("wal");
         Path snapshot = directory.resolve("saved.db");
-        try (Group group = Group.found(directory, List.of("--wal-dir=" + wal), Group.real())) {
+        try (Group group = Group.bootstrap(directory, List.of("--wal-dir=" + wal), Group.real())) {
             ServerProcess server = group.member(0);
             Path data = server.dataDirectory();
             group.ctl(0, "put", "key", "saved").success();
@@ -148,7 +148,7 @@ class MemberCommandTest {
     @Test
     @MostlyWaits
     void shouldNotJudgeAMemberByAUrlThatLeadsToAnother() {
-        try (Group group = Group.found(directory, List.of(), Group.real(), Group.real())) {
+        try (Group group = Group.bootstrap(directory, List.of(), Group.real(), Group.real())) {
             String shared = group.member(0).clientUrl();
             ServerProcess hidden = group.member(1);
             hidden.terminate(Machine.LIMIT);

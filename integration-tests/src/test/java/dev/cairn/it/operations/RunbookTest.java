@@ -50,7 +50,7 @@ class RunbookTest {
     private Machine c;
 
     @BeforeEach
-    void foundCluster() throws IOException {
+    void bootstrapCluster() throws IOException {
         page = RunbookPage.read();
         page.sections().forEach((section, blocks) -> blocks.forEach(block -> notRun.add(section + ": " + block)));
         a = new Machine(directory, "a");

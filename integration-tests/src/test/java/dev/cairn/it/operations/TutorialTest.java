@@ -96,7 +96,7 @@ class TutorialTest {
         Command restored = startCluster();
         step("get --prefix");
         restored.stop(LIMIT);
-        refuseToFoundAgain();
+        refuseToBootstrapAgain();
 
         run(page.commands("rm -r")).success();
         assertThat(directory.toFile().list()).containsExactly("bin");
@@ -104,7 +104,7 @@ class TutorialTest {
     }
 
     /** The page does not show this: the cluster compacts, and does not begin anew after it has lost its data. */
-    private void refuseToFoundAgain() {
+    private void refuseToBootstrapAgain() {
         assertThat(directory.resolve("tutorial/cluster/m1.log"))
                 .content()
                 .contains("\"auto-compaction-retention\":\"1h0m0s\"");

@@ -88,7 +88,7 @@ class KnownPastsTest {
 
     @Test
     @MostlyWaits
-    void shouldMoveAClusterThat34HasFounded() {
+    void shouldMoveAClusterThat34HasBootstrapped() {
         try (OldCluster cluster = cluster(Release.V34)) {
             cluster.snapshotEvery(5);
             cluster.found(1);

@@ -8,7 +8,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * Draws the life of a cluster from a seed: its founding, a few events under each release, and the upgrades between
+ * Draws the life of a cluster from a seed: its bootstrap, a few events under each release, and the upgrades between
  * them. It leaves out the steps that etcd itself is known not to survive.
  */
 final class Past {
@@ -45,7 +45,7 @@ final class Past {
         }
     }
 
-    Release founder() {
+    Release initialMember() {
         return releases.get(0);
     }
 
@@ -54,7 +54,7 @@ final class Past {
             int snapshotCount = any(List.of(3, 20, OldCluster.NO_SNAPSHOTS));
             story.add(release + " with --snapshot-count=" + snapshotCount);
             cluster.snapshotEvery(snapshotCount);
-            if (release == founder()) {
+            if (release == initialMember()) {
                 cluster.found(any(List.of(1, 3, 3)));
             } else {
                 cluster.upgrade(release);

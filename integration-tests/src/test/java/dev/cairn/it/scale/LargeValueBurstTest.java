@@ -53,8 +53,8 @@ class LargeValueBurstTest {
         Path server = ours ? Group.ours() : Group.real();
         Consumer<ServerProcess> sized = member -> member.withVariables(Map.of(
                 "CAIRN_JAVA_OPTS", "-XX:MaxRAM=1g", "GOFAIL_FAILPOINTS", slowDisks ? "walBeforeSync=sleep(500)" : ""));
-        try (Group group =
-                Group.found(directory, List.of("--quota-backend-bytes=8000000000"), sized, server, server, server)) {
+        try (Group group = Group.bootstrap(
+                directory, List.of("--quota-backend-bytes=8000000000"), sized, server, server, server)) {
             group.makeLeader(0);
             // Small writes have connections of their own, so that they wait only inside the members.
             List<ManagedChannel> channels = IntStream.of(1, 2, 1, 2)

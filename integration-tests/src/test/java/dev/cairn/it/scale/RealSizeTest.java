@@ -83,7 +83,7 @@ class RealSizeTest {
 
     @Test
     void shouldDisturbNoWatchAndNoLock() {
-        try (Group group = Group.found(directory, List.of(QUOTA), MEMORY, ours(), ours(), ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(QUOTA), MEMORY, ours(), ours(), ours())) {
             group.makeLeader(0);
             fill(connect(group.member(0)));
             group.makeLeader(0);

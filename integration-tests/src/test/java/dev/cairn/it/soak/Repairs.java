@@ -40,7 +40,7 @@ final class Repairs {
         lastNanos[member] = System.nanoTime();
     }
 
-    /** Checks that neither the scrub nor a comparison of hashes has taken a sound member for damaged. */
+    /** Checks that neither the scrub nor a comparison of hashes has taken a healthy member for damaged. */
     void checkNoOthers() {
         for (int member = 0; member < ids.length; member++) {
             assertThat(status(member).getHeader().getMemberId())

@@ -99,7 +99,7 @@ final class CertificateComparison {
     private void compare(JsonObject verdicts) {
         expected = verdicts;
         List<String> flags = new ArrayList<>(List.of(
-                file("cert-file", "sound.crt"), file("key-file", "sound.key"), file("trusted-ca-file", "ca.crt")));
+                file("cert-file", "valid.crt"), file("key-file", "valid.key"), file("trusted-ca-file", "ca.crt")));
         if (expected.get("revocations").getAsBoolean()) {
             flags.add(file("crl-file", "list.crl"));
         }

@@ -49,7 +49,7 @@ class CertificateComparisonTest {
         List<String> lines =
                 Command.run(command, Duration.ofMinutes(14)).success().lines().toList();
         assertThat(lines).as(Seed.replay(seed)).noneMatch(line -> line.startsWith("DIFFERENT"));
-        // A generator that makes only sound or only broken certificates would compare nothing.
+        // A generator that makes only valid or only broken certificates would compare nothing.
         assertThat(lines.stream()
                         .filter(line -> line.startsWith("accepted "))
                         .map(line -> Integer.valueOf(line.replaceAll("\\D", ""))))

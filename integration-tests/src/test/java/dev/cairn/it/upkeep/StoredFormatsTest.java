@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoredFormatsTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
     private static final String WITH_IDS = "directory-ids-and-margins";
-    private static final String BY_FOUNDING = "backups-by-founding";
+    private static final String BY_BOOTSTRAP = "backups-by-founding";
     private static final String TIMELINES = "backups-with-timelines";
     private static final String LEASE_CHANGES = "backups-with-lease-changes";
     private static final String EXEMPTING = "exempt-compaction-key";
@@ -51,7 +51,7 @@ class StoredFormatsTest {
 
     /** The further samples have the last store format, and each kind of backups since. */
     static List<String> backupSamples() {
-        return Stream.concat(samples().stream(), Stream.of("archive-format-1", BY_FOUNDING, TIMELINES, LEASE_CHANGES))
+        return Stream.concat(samples().stream(), Stream.of("archive-format-1", BY_BOOTSTRAP, TIMELINES, LEASE_CHANGES))
                 .toList();
     }
 
@@ -92,7 +92,7 @@ class StoredFormatsTest {
         assertThat(verified).contains("restored revision " + LAST_REVISION, "sound");
         assertThat(verified.contains("An earlier release wrote this archive"))
                 .as("without users")
-                .isEqualTo(!List.of(BY_FOUNDING, TIMELINES, LEASE_CHANGES).contains(sample));
+                .isEqualTo(!List.of(BY_BOOTSTRAP, TIMELINES, LEASE_CHANGES).contains(sample));
         try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory)) {
             etcdutl(
                     "snapshot",
@@ -110,7 +110,7 @@ class StoredFormatsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {BY_FOUNDING, TIMELINES})
+    @ValueSource(strings = {BY_BOOTSTRAP, TIMELINES})
     void shouldContinueTheBackupsOfAnEarlierRelease(String sample) throws Exception {
         Path backups = directory.resolve("backups");
         ServerProcess server = ServerProcess.prepare(
@@ -130,13 +130,13 @@ class StoredFormatsTest {
     }
 
     @Test
-    void shouldKeepTheDirectoryIdAndTheQuotaOfAnEarlierReleaseAndAddAFoundingId() throws Exception {
+    void shouldKeepTheDirectoryIdAndTheQuotaOfAnEarlierReleaseAndAddABootstrapId() throws Exception {
         ServerProcess server = ServerProcess.prepare(Programs.ours(), directory);
         unpack(WITH_IDS, server.dataDirectory());
         try (server) {
             server.start();
             Path ids = server.dataDirectory().resolve("member/wal/directory-ids");
-            server.await("a founding ID", LIMIT, () -> Files.readString(ids).contains(",0="));
+            server.await("a bootstrap ID", LIMIT, () -> Files.readString(ids).contains(",0="));
 
             assertThat(Files.readString(ids)).contains("served true", "8e9e05c52164694d=26b847274487e7c2,0=");
             assertThat(etcdutl("quota", "list", "-w", "json", "--endpoints=" + server.target()))

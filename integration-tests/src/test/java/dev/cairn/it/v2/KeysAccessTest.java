@@ -28,7 +28,7 @@ class KeysAccessTest {
 
     @Test
     void shouldServeUsersWhatTheyMayReadAndWrite() throws Exception {
-        try (Group group = Group.found(directory, List.of(), Group.ours())) {
+        try (Group group = Group.bootstrap(directory, List.of(), Group.ours())) {
             String url = group.member(0).clientUrl();
             V2Client client = new V2Client(url);
             group.ctlUntilDone(0, "put", "ready", "1");

@@ -44,7 +44,7 @@ class KeysClusterTest {
     }
 
     private static Group three(Path directory) {
-        return Group.found(directory, List.of(), Group.ours(), Group.ours(), Group.ours());
+        return Group.bootstrap(directory, List.of(), Group.ours(), Group.ours(), Group.ours());
     }
 
     private static V2Client client(Group group, int member) {

@@ -518,7 +518,7 @@ public final class StoreFlusher implements Flusher {
             compactor.dropHashCache();
             return state.backend().defragment(throttle);
         } catch (BackendException e) {
-            // After any other failure of the copy, the store is as sound as before.
+            // After any other failure of the copy, the store is as intact as before.
             Throwable cause = e.getCause();
             throw cause != null && LmdbBackend.isDamage(cause) ? state.damaged(String.valueOf(cause.getMessage())) : e;
         } finally {

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@link PageCheck} and {@link StoreScrub} on LMDB: they accept every sound store, and find damage. */
+/** {@link PageCheck} and {@link StoreScrub} on LMDB: they accept every intact store, and find damage. */
 @Timeout(300)
 class DamagedPagesTest {
     private static final int FLIPS = Integer.getInteger("cairn.flips", 300);
@@ -83,7 +83,7 @@ class DamagedPagesTest {
 
     @Test
     void shouldFindAChangedValueWithoutFailingTheStore() throws Exception {
-        byte[] file = sound();
+        byte[] file = intact();
         int page = leafOfRevisions(file);
         file[page + PAGE_BYTES - 2] ^= 1;
         try (MvccStore store = open(place(file))) {
@@ -94,7 +94,7 @@ class DamagedPagesTest {
 
     @Test
     void shouldFindABranchThatMisleadsSearches() throws Exception {
-        byte[] file = sound();
+        byte[] file = intact();
         int page = pages(file, BRANCH).findFirst().orElseThrow();
         // The last byte of the main revision in the second key.
         file[page + order(file).getChar(page + 18) + 8 + 7] += 2;
@@ -106,7 +106,7 @@ class DamagedPagesTest {
 
     @Test
     void shouldNotDefragmentAwayRecordsThatAPageHides() throws Exception {
-        byte[] file = sound();
+        byte[] file = intact();
         int page = leafOfRevisions(file);
         file[page + 12] -= 2;
         assertThat(PageCheck.run(place(file))).get().asString().contains("table rev should have");
@@ -118,7 +118,7 @@ class DamagedPagesTest {
 
     @Test
     void shouldFindATruncatedFile() throws Exception {
-        byte[] file = sound();
+        byte[] file = intact();
         for (int length : new int[] {100, PAGE_BYTES, 3 * PAGE_BYTES, file.length / 2, file.length - 1}) {
             assertThat(PageCheck.run(place(Arrays.copyOf(file, length)))).isPresent();
         }
@@ -131,13 +131,13 @@ class DamagedPagesTest {
     @Test
     void shouldLetPassOnlyPagesThatLmdbSurvives() throws Exception {
         Random random = new Random(Seed.choose());
-        sound();
+        intact();
         long index;
-        try (MvccStore store = open(directory.resolve("sound"))) {
+        try (MvccStore store = open(directory.resolve("intact"))) {
             // For a free list.
             index = write(store, random, store.appliedState().index(), 20);
         }
-        byte[] whole = Files.readAllBytes(directory.resolve("sound/data.mdb"));
+        byte[] whole = Files.readAllBytes(directory.resolve("intact/data.mdb"));
         int found = 0;
         for (int i = 0; i < FLIPS; i++) {
             byte[] file = whole.clone();
@@ -176,8 +176,8 @@ class DamagedPagesTest {
     }
 
     /** The data file of a store without free pages. The table {@code rev} comes first in it. */
-    private byte[] sound() throws IOException, KvException {
-        Path place = directory.resolve("sound");
+    private byte[] intact() throws IOException, KvException {
+        Path place = directory.resolve("intact");
         try (MvccStore store = open(place)) {
             compact(store, write(store, new Random(1), 0, 300));
             store.defragment();

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Goal: the inspection reports every problem with its location, and reports nothing for a sound store. Method: single
+ * Goal: the inspection reports every problem with its location, and reports nothing for an intact store. Method: single
  * records are changed, most of them with a valid checksum.
  */
 class StoreInspectionTest {

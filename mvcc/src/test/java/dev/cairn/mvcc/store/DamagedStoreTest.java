@@ -237,21 +237,21 @@ class DamagedStoreTest {
         try (Backend raw = disk.open(Layout.TABLES)) {
             List<Stored> records = records(raw);
             for (int i = 0; i < VALUE_FLIPS; i++) {
-                Stored sound = records.get(i % records.size());
-                if (sound.table().equals(Layout.STORE) && !Arrays.equals(sound.key(), Layout.STORE_FORMAT)) {
+                Stored intact = records.get(i % records.size());
+                if (intact.table().equals(Layout.STORE) && !Arrays.equals(intact.key(), Layout.STORE_FORMAT)) {
                     // The number of keys is read when the store is opened.
                     continue;
                 }
-                byte[] damaged = sound.value().clone();
+                byte[] damaged = intact.value().clone();
                 int at = random.nextInt(damaged.length);
                 damaged[at] ^= (byte) (1 + random.nextInt(255));
-                write(raw, sound.table(), sound.key(), damaged);
+                write(raw, intact.table(), intact.key(), damaged);
                 String damage = "seed " + seed + ", byte " + at + " of record " + i % records.size() + " in "
-                        + sound.table().name();
+                        + intact.table().name();
                 assertThat(compare(disk, expected, current, damage))
                         .as("%s is met by some question", damage)
                         .isPositive();
-                write(raw, sound.table(), sound.key(), sound.value());
+                write(raw, intact.table(), intact.key(), intact.value());
             }
         }
     }
@@ -261,15 +261,15 @@ class DamagedStoreTest {
     @ValueSource(longs = {1, 2})
     void shouldDetectKeysThatWereChangedInTheFile(long seed) throws Exception {
         Random random = new Random(seed);
-        Backend.Factory sound = tables -> LmdbBackend.open(directory.resolve("sound"), 1 << 24, tables);
+        Backend.Factory intact = tables -> LmdbBackend.open(directory.resolve("intact"), 1 << 24, tables);
         Map<String, Object> expected;
         long current;
-        try (MvccStore store = MvccStore.open(StoreOptions.of(sound))) {
+        try (MvccStore store = MvccStore.open(StoreOptions.of(intact))) {
             fill(store, random);
             expected = responses(store);
             current = store.currentRevision();
         }
-        byte[] file = Files.readAllBytes(directory.resolve("sound/data.mdb"));
+        byte[] file = Files.readAllBytes(directory.resolve("intact/data.mdb"));
         List<Integer> places = places(file, "the/key/");
         int refused = 0;
         for (int i = 0; i < KEY_FLIPS; i++) {

@@ -96,7 +96,7 @@ class ContentHashTest {
     }
 
     @Test
-    void shouldLeaveOutWhatSoundMembersOfEtcdStoreDifferently() {
+    void shouldLeaveOutWhatHealthyMembersOfEtcdStoreDifferently() {
         assertThat(ofLease(100, 40)).isEqualTo(ofLease(100, 0));
         assertThat(ofLease(2, 0)).isEqualTo(ofLease(8, 0));
         assertThat(ofUser("salt", "one", "two")).isEqualTo(ofUser("pepper", "two", "one"));

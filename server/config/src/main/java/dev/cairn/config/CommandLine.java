@@ -86,22 +86,22 @@ public final class CommandLine {
                 "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
                 "path",
                 file));
-        forbidFoundingIfAsked(fromFile);
+        forbidBootstrapIfAsked(fromFile);
         return build(fromFile, Validation.Source.FILE);
     }
 
     /**
      * A service manager records in a variable that the cluster exists. That must hold with a file too, or members that
-     * start without their volumes would found an empty cluster. It has no effect on a member that has data.
+     * start without their volumes would bootstrap an empty cluster. It has no effect on a member that has data.
      */
-    private void forbidFoundingIfAsked(Values fromFile) {
+    private void forbidBootstrapIfAsked(Values fromFile) {
         Option<String> state = Options.INITIAL_CLUSTER_STATE;
         String variable = SavedText.ofVariable(environment.getOrDefault(state.environmentName(), ""));
         if (!fromFile.isChanged(state) && (values.isChanged(state) || variable.equals("existing"))) {
             fromFile.put(state, "existing");
             notices.add(
                     ConfigNotice.info("a flag or a variable sets initial-cluster-state to existing, which overrides the"
-                            + " configuration file; this member founds no cluster"));
+                            + " configuration file; this member bootstraps no cluster"));
         }
     }
 

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Immutable. The v3 discovery service through which the founding members find each other, and how to connect to it.
+ * Immutable. The v3 discovery service through which the initial members find each other, and how to connect to it.
  *
  * @param token of the cluster to find
  * @param endpoints with or without a scheme; never empty

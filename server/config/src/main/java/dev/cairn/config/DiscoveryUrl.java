@@ -1,7 +1,7 @@
 package dev.cairn.config;
 
 /**
- * Immutable. The v2 discovery directory through which the founding members find each other.
+ * Immutable. The v2 discovery directory through which the initial members find each other.
  *
  * @param url of the token's directory; also the salt of the new cluster's IDs
  * @param proxy the HTTP proxy for requests to the service; empty for none

@@ -297,8 +297,8 @@ public final class ServerConfig {
         return values.get(Options.INITIAL_CLUSTER_TOKEN);
     }
 
-    /** True to found a new cluster, false to join an existing one. */
-    public boolean foundsCluster() {
+    /** True to bootstrap a new cluster, false to join an existing one. */
+    public boolean bootstrapsCluster() {
         return values.get(Options.INITIAL_CLUSTER_STATE).equals("new");
     }
 
@@ -361,7 +361,7 @@ public final class ServerConfig {
                         values.get(Options.DISCOVERY_FALLBACK).equals("proxy")));
     }
 
-    /** The domain whose SRV records name the founding members; empty for none. */
+    /** The domain whose SRV records name the initial members; empty for none. */
     public String discoverySrv() {
         return values.get(Options.DISCOVERY_SRV);
     }

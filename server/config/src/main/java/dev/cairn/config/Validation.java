@@ -64,7 +64,7 @@ final class Validation {
         bindable(values.get(Options.LISTEN_CLIENT_HTTP_URLS));
         bindable(values.get(Options.LISTEN_METRICS_URLS));
         hosts(values);
-        oneWayToFound(values, source);
+        oneWayToBootstrap(values, source);
         timing(values);
         if (source == Source.COMMAND_LINE
                 && values.isGiven(Options.LISTEN_CLIENT_URLS)
@@ -222,7 +222,7 @@ final class Validation {
         }
     }
 
-    private static void oneWayToFound(Values values, Source source) throws ConfigException {
+    private static void oneWayToBootstrap(Values values, Source source) throws ConfigException {
         List<String> endpoints = values.get(Options.DISCOVERY_ENDPOINTS);
         // On the command line even an empty list contains one text.
         boolean service =
@@ -313,7 +313,7 @@ final class Validation {
         }
     }
 
-    /** A replica never founds a cluster, because founders are voters. */
+    /** A replica never bootstraps a cluster, because initial members are voters. */
     private static void replica(Values values) throws ConfigException {
         if (!values.get(Options.REPLICA)) {
             if (values.isGiven(Options.REPLICA_MAX_LAG)) {
@@ -323,7 +323,7 @@ final class Validation {
         }
         if (values.isGiven(Options.INITIAL_CLUSTER_STATE)
                 && values.get(Options.INITIAL_CLUSTER_STATE).equals("new")) {
-            throw new ConfigException("--replica cannot found a cluster; add the member with"
+            throw new ConfigException("--replica cannot bootstrap a cluster; add the member with"
                     + " 'etcdctl member add --learner', and set --initial-cluster-state=existing");
         }
         values.put(Options.INITIAL_CLUSTER_STATE, "existing");

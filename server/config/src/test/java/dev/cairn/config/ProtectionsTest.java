@@ -206,14 +206,15 @@ class ProtectionsTest {
     }
 
     @Test
-    void shouldFoundNoClusterIfAnySourceForbidsIt() throws IOException {
-        String founds = "initial-cluster-state: new";
-        assertThat(started(readFile(founds, "")).foundsCluster()).isTrue();
+    void shouldBootstrapNoClusterIfAnySourceForbidsIt() throws IOException {
+        String bootstraps = "initial-cluster-state: new";
+        assertThat(started(readFile(bootstraps, "")).bootstrapsCluster()).isTrue();
         for (String beside : List.of("ETCD_INITIAL_CLUSTER_STATE=existing", "--initial-cluster-state=existing")) {
-            assertThat(started(readFile(founds, beside)).foundsCluster()).isFalse();
+            assertThat(started(readFile(bootstraps, beside)).bootstrapsCluster())
+                    .isFalse();
         }
         assertThat(started(readFile("initial-cluster-state: existing", "ETCD_INITIAL_CLUSTER_STATE=new"))
-                        .foundsCluster())
+                        .bootstrapsCluster())
                 .isFalse();
     }
 }

@@ -8,18 +8,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Goal: no flags make a replica a founding member, and none is ignored. */
+/** Goal: no flags make a replica an initial member, and none is ignored. */
 class ReplicaFlagsTest {
     @Test
     void shouldJoinByDefault() {
         Outcome.Start start = (Outcome.Start) CommandLine.read(List.of("--replica"), Map.of());
 
-        assertThat(start.config().foundsCluster()).isFalse();
+        assertThat(start.config().bootstrapsCluster()).isFalse();
     }
 
     @ParameterizedTest
     @CsvSource({
-        "--replica --initial-cluster-state=new, --replica cannot found a cluster",
+        "--replica --initial-cluster-state=new, --replica cannot bootstrap a cluster",
         "--replica --replica-max-lag=10ms, --replica-max-lag must be at least 1s",
         "--replica-max-lag=2s, --replica-max-lag requires --replica"
     })

@@ -57,7 +57,7 @@ final class BackupChooseCommand implements Callable<Integer> {
             List<Branch> elders = branch.isPresent() ? List.of() : selection.eldersThatWentOn(chosen);
             if (!elders.isEmpty()) {
                 throw new CommandException(
-                        "an older cluster went on after this one had begun, so this one may be a rehearsal or a clone:"
+                        "an older cluster went on after this one had begun, so this may be a restore drill or a clone:"
                                 + selection.list(elders)
                                 + "\nIf this one is to replace it, stop the older one, and add --branch="
                                 + BackupDirectory.hex(chosen.id()),

@@ -14,7 +14,7 @@ final class BackupOptions {
     @Parameters(
             index = "0",
             paramLabel = "DIR|URL",
-            description = "A --backup-dir or a --backup-url, or one founding below it.")
+            description = "A --backup-dir or a --backup-url, or one bootstrap below it.")
     private String place = "";
 
     @Option(names = "--backup-key-file", description = BackupPlace.KEY_FILE_HELP)

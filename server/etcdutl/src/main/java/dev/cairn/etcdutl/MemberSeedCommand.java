@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 /**
  * {@code etcdutl member seed}: gives an empty cluster its data from a backup, and does nothing at all other times. It
  * runs before each start of each server. Only the first listed member restores, as a cluster of one, and the others
- * join it. They cannot found a cluster meanwhile, because that needs an answer from this member's server.
+ * join it. They cannot bootstrap a cluster meanwhile, because that needs an answer from this member's server.
  */
 @Command(
         name = "seed",

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Makes a new cluster of one member from the newest data directory of a cluster that has lost its quorum.",
             "Stop all members first. Without --yes, shows the plan and changes nothing. For directories on different",
-            "machines, run it on each and compare foundings and positions."
+            "machines, run it on each and compare bootstraps and positions."
         },
         mixinStandardHelpOptions = true)
 final class RecoverCommand implements Callable<Integer> {
@@ -135,9 +135,9 @@ final class RecoverCommand implements Callable<Integer> {
             report.survivor(survivors.get(i));
         }
         RecoveryPlan plan = RecoveryPlan.of(survivors);
-        Member founder = founder(plan.chosen());
+        Member initialMember = initialMember(plan.chosen());
         long bump = bumpRevision.isPresent() ? bumpRevision.get() : bumpByDate(plan.chosen());
-        report.plan(plan, founder, bump);
+        report.plan(plan, initialMember, bump);
         if (!confirmed) {
             report.confirmation(confirmation(plan.chosen().dataDir()));
         } else if (survivors.stream().allMatch(Survivor::isUsable)) {
@@ -145,7 +145,7 @@ final class RecoverCommand implements Callable<Integer> {
             QuorumRecovery.Result result;
             try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
                 result = new QuorumRecovery(member, plan.chosen(), progress)
-                        .run(founder.name(), founder.peerUrls(), bump);
+                        .run(initialMember.name(), initialMember.peerUrls(), bump);
             }
             report.recovered(plan.chosen().dataDir(), result);
         } else {
@@ -154,7 +154,7 @@ final class RecoverCommand implements Callable<Integer> {
                             + confirmation(plan.chosen().dataDir()),
                     CommandException.FAILURE);
         }
-        report.nextSteps(plan.chosen(), founder);
+        report.nextSteps(plan.chosen(), initialMember);
     }
 
     /** An earlier recovery from another directory has left no trace in this one, so only the date leads above it. */
@@ -163,8 +163,8 @@ final class RecoverCommand implements Callable<Integer> {
         return RevisionBump.ofUndated(revision, Instant.now()) - revision;
     }
 
-    /** The member of the old cluster that founds the new one, with the peer URLs that it has there. */
-    private Member founder(Survivor chosen) throws CommandException, ConfigException {
+    /** The member of the old cluster that bootstraps the new one, with the peer URLs that it has there. */
+    private Member initialMember(Survivor chosen) throws CommandException, ConfigException {
         List<String> urls = new ArrayList<>();
         for (String url : peerUrls) {
             urls.add(EtcdUrl.parse(url).text());

@@ -37,8 +37,8 @@ final class RecoveryReport {
                     .map(self -> " (" + name(self) + ", " + (self.learner() ? "learner" : "voter") + ")")
                     .orElse("");
             out.println("  cluster: " + MemberIdentity.hex(log.identity().clusterId()));
-            long founding = survivor.ids().map(DirectoryIds::founding).orElse(0L);
-            out.println("  founding: " + (founding == 0 ? "unknown" : MemberIdentity.hex(founding)));
+            long bootstrapId = survivor.ids().map(DirectoryIds::bootstrapId).orElse(0L);
+            out.println("  bootstrap ID: " + (bootstrapId == 0 ? "unknown" : MemberIdentity.hex(bootstrapId)));
             out.println("  member: " + MemberIdentity.hex(log.identity().memberId()) + role);
         }
         survivor.position().ifPresent(position -> out.println("  position: " + position));
@@ -65,21 +65,22 @@ final class RecoveryReport {
         out.println();
     }
 
-    void plan(RecoveryPlan plan, Member founder, long revisionBump) {
+    void plan(RecoveryPlan plan, Member initialMember, long revisionBump) {
         Survivor chosen = plan.chosen();
         out.println("Plan");
         out.println("  " + chosen.dataDir() + " is the newest usable directory of those given.");
-        out.println("  It becomes the only member of a cluster with a new ID: " + initialCluster(List.of(founder)));
+        out.println(
+                "  It becomes the only member of a cluster with a new ID: " + initialCluster(List.of(initialMember)));
         out.println("  The revision rises by " + revisionBump + " and is marked as compacted, so watches start again.");
         out.println("  Keys, leases, users, roles, quotas and alarms are kept, and so are the old files.");
         if (plan.hasQuorum()) {
             out.println("  These directories are a quorum: if their members can run, start them instead.");
         }
         out.println();
-        losses(plan, founder);
+        losses(plan, initialMember);
     }
 
-    private void losses(RecoveryPlan plan, Member founder) {
+    private void losses(RecoveryPlan plan, Member initialMember) {
         Survivor.Position end = plan.chosen().position().orElseThrow();
         out.println("What may be lost");
         if (plan.losesNothing()) {
@@ -95,13 +96,13 @@ final class RecoveryReport {
                 out.println("  Nothing shows that " + unproven.dataDir() + " is the directory with which its member"
                         + " has served: it may have been emptied or restored. Check its revision and keys.");
             }
-            List<Member> unseen = others(plan.unseen(), founder);
+            List<Member> unseen = others(plan.unseen(), initialMember);
             if (!unseen.isEmpty()) {
                 out.println("  No usable directory was given of: "
                         + unseen.stream().map(RecoveryReport::name).collect(joining(", ")) + ".");
                 out.println("  Run 'etcdutl recover DATA_DIR' on each that is left, and use the one with the highest");
                 out.println("  position: the higher term wins, and within a term the higher index. That holds only");
-                out.println("  within one founding: beware of a higher position with a lower revision.");
+                out.println("  within one bootstrap: beware of a higher position with a lower revision.");
             }
         }
         Survivor.Log log = plan.chosen().log();
@@ -139,16 +140,17 @@ final class RecoveryReport {
         out.println();
     }
 
-    void nextSteps(Survivor chosen, Member founder) {
-        String endpoints =
-                founder.clientUrls().isEmpty() ? "" : " --endpoints=" + quote(String.join(",", founder.clientUrls()));
-        out.println("Then start " + founder.name() + " with its old flags"
+    void nextSteps(Survivor chosen, Member initialMember) {
+        String endpoints = initialMember.clientUrls().isEmpty()
+                ? ""
+                : " --endpoints=" + quote(String.join(",", initialMember.clientUrls()));
+        out.println("Then start " + initialMember.name() + " with its old flags"
                 + (chosen.self().filter(Member::learner).isPresent() ? ", without --replica." : "."));
         if (!Objects.requireNonNull(chosen.content()).alarms().isEmpty()) {
             out.println("Alarms refuse writes. Remove their cause, then run:");
             out.println("  etcdctl" + endpoints + " alarm disarm");
         }
-        for (Member other : others(chosen.members(), founder)) {
+        for (Member other : others(chosen.members(), initialMember)) {
             out.println();
             out.println("To add " + name(other) + " again, follow " + Runbook.REPLACE_A_MEMBER.link()
                     + " on its machine. In short:");
@@ -163,10 +165,10 @@ final class RecoveryReport {
     }
 
     /** Voters come first, because a member that stays a learner may take the only place for one. */
-    private static List<Member> others(List<Member> members, Member founder) {
+    private static List<Member> others(List<Member> members, Member initialMember) {
         return members.stream()
-                .filter(member -> member.id() != founder.id())
-                .filter(member -> member.peerUrls().stream().noneMatch(founder.peerUrls()::contains))
+                .filter(member -> member.id() != initialMember.id())
+                .filter(member -> member.peerUrls().stream().noneMatch(initialMember.peerUrls()::contains))
                 .sorted(Comparator.comparing(Member::learner).thenComparing(Member::name))
                 .toList();
     }

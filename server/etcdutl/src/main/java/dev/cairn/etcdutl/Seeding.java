@@ -96,7 +96,7 @@ final class Seeding {
                     point.branch(),
                     /* skipHashCheck= */ false,
                     revision -> first,
-                    (origin, at) -> continues && BackupDirectory.isFounding(origin)
+                    (origin, at) -> continues && BackupDirectory.isBootstrapDirectory(origin)
                             ? new BackupLink(BackupLink.Kind.RESTORED, origin, Instant.now(), at)
                             : null,
                     progress);

@@ -225,7 +225,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 point.branch(),
                 skipHashCheck,
                 start,
-                (origin, first) -> BackupDirectory.isFounding(origin) && origin.startsWith(id)
+                (origin, first) -> BackupDirectory.isBootstrapDirectory(origin) && origin.startsWith(id)
                         ? new BackupLink(BackupLink.Kind.RESTORED, origin, now, first)
                         : null,
                 progress);

@@ -13,8 +13,8 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.HardState;
+import dev.cairn.storage.directory.BootstrapLog;
 import dev.cairn.storage.directory.EtcdExport;
-import dev.cairn.storage.directory.FoundingLog;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
 import dev.cairn.wal.WalOptions;
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 /** Goal: the commands accept the files that the server accepts, and refuse the others without changing them. */
 @Timeout(60)
 class MemberFilesTest {
-    private static final long FOUNDER = 1;
+    private static final long INITIAL_MEMBER = 1;
     private static final long JOINER = 7;
     private static final long STRANGER = 3;
     private static final String RECOVER = "recover --yes --initial-advertise-peer-urls=http://127.0.0.1:1";
@@ -74,21 +74,21 @@ class MemberFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {RECOVER, WITHOUT_LOG, EXPORT, DEFRAG, CHECK})
     void shouldRefuseTheLogOfAnotherCluster(String command) throws IOException {
-        storeWithFounder();
+        storeWithInitialMember();
         assertRefused(command, log(STRANGER, STRANGER));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {RECOVER, WITHOUT_LOG, DEFRAG, CHECK})
     void shouldRefuseTheLogOfAnotherClusterForADatabaseOfEtcd(String command) throws IOException {
-        storeWithFounder();
-        assertAccepted(EXPORT, log(FOUNDER, FOUNDER));
+        storeWithInitialMember();
+        assertAccepted(EXPORT, log(INITIAL_MEMBER, INITIAL_MEMBER));
         assertRefused(command, log(STRANGER, STRANGER));
     }
 
     @Test
     void shouldNotRepairTheTornLogOfAnotherCluster() throws IOException {
-        storeWithFounder();
+        storeWithInitialMember();
         Path wal = log(STRANGER, STRANGER);
         Path segment = wal.resolve("0000000000000000-0000000000000000.wal");
         byte[] bytes = Files.readAllBytes(segment);
@@ -103,39 +103,39 @@ class MemberFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {RECOVER, WITHOUT_LOG, EXPORT, DEFRAG, CHECK})
     void shouldAcceptAJoinerThatHasNotAppliedItsOwnAddition(String command) throws IOException {
-        storeWithFounder();
-        assertAccepted(command, log(JOINER, FOUNDER));
+        storeWithInitialMember();
+        assertAccepted(command, log(JOINER, INITIAL_MEMBER));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {RECOVER, EXPORT, DEFRAG, CHECK})
     void shouldAcceptAStoreThatHasAppliedNothing(String command) throws IOException {
         changeStore(store -> {});
-        assertAccepted(command, log(FOUNDER, FOUNDER));
+        assertAccepted(command, log(INITIAL_MEMBER, INITIAL_MEMBER));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {RECOVER, EXPORT, DEFRAG})
     void shouldAcceptARemovedMember(String command) throws IOException {
-        storeWithFounder();
+        storeWithInitialMember();
         changeStore(store -> {
             cluster(store).add(member(JOINER));
             cluster(store).remove(JOINER, ByteString.EMPTY);
-            store.applied(2, FoundingLog.TERM);
+            store.applied(2, BootstrapLog.TERM);
         });
-        assertAccepted(command, log(JOINER, FOUNDER));
+        assertAccepted(command, log(JOINER, INITIAL_MEMBER));
     }
 
     @Test
     void shouldReportADatabaseThatConflictsWithTheStore() throws IOException {
-        storeWithFounder();
-        Path wal = log(FOUNDER, FOUNDER);
+        storeWithInitialMember();
+        Path wal = log(INITIAL_MEMBER, INITIAL_MEMBER);
         assertAccepted(EXPORT, wal);
         // As after an interrupted export: both end at the same entry.
         Files.move(lmdb.resolveSibling(EtcdExport.SET_ASIDE), lmdb);
         assertAccepted(CHECK, wal);
 
-        changeStore(store -> store.applied(2, FoundingLog.TERM));
+        changeStore(store -> store.applied(2, BootstrapLog.TERM));
         Result result = run(CHECK, wal);
         assertThat(result.text()).contains("has applied index 1, but the store in " + lmdb + " has 2");
         assertThat(result.exit()).isEqualTo(1);
@@ -144,10 +144,10 @@ class MemberFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {EXPORT, DEFRAG})
     void shouldReportADamagedStoreWithoutAClassName(String command) throws IOException {
-        storeWithFounder();
+        storeWithInitialMember();
         Path file = lmdb.resolve("data.mdb");
         Files.writeString(file, Files.readString(file, ISO_8859_1).replace("member-1", "member-2"), ISO_8859_1);
-        Result result = run(command, log(FOUNDER, FOUNDER));
+        Result result = run(command, log(INITIAL_MEMBER, INITIAL_MEMBER));
         assertThat(result.text()).contains("the store is damaged").doesNotContain("Exception");
         assertThat(result.exit()).isEqualTo(1);
     }
@@ -216,23 +216,23 @@ class MemberFilesTest {
         }
     }
 
-    private void storeWithFounder() {
+    private void storeWithInitialMember() {
         changeStore(store -> {
-            cluster(store).add(member(FOUNDER));
-            store.applied(1, FoundingLog.TERM);
+            cluster(store).add(member(INITIAL_MEMBER));
+            store.applied(1, BootstrapLog.TERM);
         });
     }
 
-    /** A log of two entries. The first adds the founder. */
-    private Path log(long writer, long founder) throws IOException {
+    /** A log of two entries. The first adds the initial member. */
+    private Path log(long writer, long initialMember) throws IOException {
         Path wal = temp.resolve(writer + ".wal");
-        List<Entry> entries = new ArrayList<>(FoundingLog.entries(List.of(member(founder))));
-        entries.add(new Entry(FoundingLog.TERM, 2, EntryType.NORMAL, ByteString.EMPTY));
+        List<Entry> entries = new ArrayList<>(BootstrapLog.entries(List.of(member(initialMember))));
+        entries.add(new Entry(BootstrapLog.TERM, 2, EntryType.NORMAL, ByteString.EMPTY));
         WalWriter.create(
                         wal,
-                        new WalMetadata(writer, founder),
+                        new WalMetadata(writer, initialMember),
                         entries,
-                        new HardState(FoundingLog.TERM, 0, 2),
+                        new HardState(BootstrapLog.TERM, 0, 2),
                         WalOptions.of(Runnable::run, WalListener.NONE))
                 .close();
         return wal;

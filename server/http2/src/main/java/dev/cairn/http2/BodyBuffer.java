@@ -77,8 +77,7 @@ public final class BodyBuffer {
 
     private boolean needsReservation(int needed) {
         long known = announced ? lengthMax : needed;
-        return known > MemoryQueue.SHORT_BYTES
-                || (known > ConnectionStream.STREAM_BYTES && memory.isCrowdedWithRequests());
+        return known > MemoryQueue.SHORT_BYTES || (known > ConnectionStream.STREAM_BYTES && memory.isFullOfRequests());
     }
 
     private void onGranted() {

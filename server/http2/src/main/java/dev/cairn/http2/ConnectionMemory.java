@@ -39,7 +39,7 @@ public final class ConnectionMemory {
     /** A client that owes a part of a request, and makes no progress for more checks, has stalled. */
     static final int SENDER_CHECKS = 4;
 
-    /** The same for a complete request that lasts, but has no room among the standing data. */
+    /** The same for a complete request that lasts, but has no room among the long-lived data. */
     static final int HOLDER_CHECKS = 30;
 
     /** Less traffic between two checks is no progress. One full TCP segment is more. */
@@ -122,7 +122,7 @@ public final class ConnectionMemory {
     }
 
     /** For something that may last as long as the client likes, such as a stream. */
-    public Holding standing() {
+    public Holding longLived() {
         return new Holding(this, streams, Holding.Kind.OTHER);
     }
 
@@ -214,12 +214,12 @@ public final class ConnectionMemory {
 
     // Requests
 
-    boolean isCrowdedWithRequests() {
-        return requests.isCrowded(FillLevel.ORDINARY, 0);
+    boolean isFullOfRequests() {
+        return requests.isFull(FillLevel.ORDINARY, 0);
     }
 
     /** Requests that last may fill half of the account of connections. */
-    boolean hasStandingRoom(long bytes) {
+    boolean fitsAsLongLived(long bytes) {
         return bytes <= FillLevel.BULK.room(port.connections.account);
     }
 
@@ -338,12 +338,12 @@ public final class ConnectionMemory {
 
     /** Whether the connection should send what it holds before its streams add more. Thread-safe. */
     boolean holdsBackStreams() {
-        return responses.isCrowded(FillLevel.ORDINARY, singleResponseBytes);
+        return responses.isFull(FillLevel.ORDINARY, singleResponseBytes);
     }
 
     /** Whether it should do so before it starts a call. */
     boolean holdsBackCalls() {
-        return responses.isCrowded(FillLevel.ALL, 0);
+        return responses.isFull(FillLevel.ALL, 0);
     }
 
     /** Counts a response that begins to wait. Returns false if it must be dropped instead. */

@@ -186,7 +186,7 @@ abstract class ConnectionStream {
         connection.waiting.signalRoom();
     }
 
-    /** The connection is no longer crowded with responses. */
+    /** The connection is no longer full of responses. */
     void onRoom() {}
 
     /**

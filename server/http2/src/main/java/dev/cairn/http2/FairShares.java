@@ -108,7 +108,7 @@ final class FairShares {
          *
          * @param exemptBytes the part of this share that does not count against it
          */
-        boolean isCrowded(FillLevel level, long exemptBytes) {
+        boolean isFull(FillLevel level, long exemptBytes) {
             long own = bytes() - exemptBytes;
             // The reserve is checked first, because the room depends on the counters of all accounts.
             return own > LIGHT_BYTES
@@ -116,7 +116,7 @@ final class FairShares {
                     && own >= level.room(account);
         }
 
-        /** Counts the bytes, unless they have to be refused. See {@link #isCrowded} for the exempt bytes. */
+        /** Counts the bytes, unless they have to be refused. See {@link #isFull} for the exempt bytes. */
         boolean tryTake(long bytes, long exemptBytes) {
             if (retired) {
                 return false;

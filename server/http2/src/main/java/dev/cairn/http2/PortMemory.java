@@ -90,7 +90,7 @@ public final class PortMemory {
         if ((long) connections.size() * CONNECTION_BYTES > FillLevel.ORDINARY.of(connections.account.capacity())) {
             memory.evict();
         } else {
-            memory.standing().resize(CONNECTION_BYTES);
+            memory.longLived().resize(CONNECTION_BYTES);
         }
         return memory;
     }

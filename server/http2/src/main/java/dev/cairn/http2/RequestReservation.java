@@ -36,7 +36,7 @@ public final class RequestReservation {
      * the reservation is released before.
      */
     public boolean request(long bytes, Runnable whenGranted) {
-        if (bytes <= MemoryQueue.SHORT_BYTES && !connection.isCrowdedWithRequests()) {
+        if (bytes <= MemoryQueue.SHORT_BYTES && !connection.isFullOfRequests()) {
             state = State.GRANTED;
             direct.resize(bytes);
             return true;
@@ -82,15 +82,15 @@ public final class RequestReservation {
 
     /**
      * A request that lasts, such as a campaign, may do so for ever. Other requests must not wait for its ticket, so it
-     * becomes standing data of its connection if that has room.
+     * becomes long-lived data of its connection if that has room.
      */
     void onCheck() {
         if (ticket == null || state != State.GRANTED || direct.isArriving() || ++completeChecks <= LASTING_CHECKS) {
             return;
         }
         long bytes = ticket.bytes();
-        if (connection.hasStandingRoom(bytes)) {
-            direct = connection.standing();
+        if (connection.fitsAsLongLived(bytes)) {
+            direct = connection.longLived();
             direct.resize(bytes);
             releaseTicket();
         }

@@ -29,7 +29,7 @@ final class StreamOpener {
             throw Http2ProtocolException.ofStream(
                     id, Http2.REFUSED_STREAM, "maximum number of concurrent streams exceeded");
         }
-        Holding held = connection.memory.standing();
+        Holding held = connection.memory.longLived();
         if (!held.tryResize(ConnectionStream.STREAM_BYTES + checkedBytes(id, decoded))) {
             connection.out.refuse(
                     id,

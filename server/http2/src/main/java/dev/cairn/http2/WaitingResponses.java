@@ -81,7 +81,7 @@ final class WaitingResponses {
         delayedCalls.remove(call);
     }
 
-    /** Called when a stream was not ready because the connection is crowded with responses. */
+    /** Called when a stream was not ready because the connection is full of responses. */
     void awaitRoom() {
         roomAwaited = true;
         signalRoom();

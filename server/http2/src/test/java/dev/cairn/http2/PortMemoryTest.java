@@ -249,13 +249,13 @@ class PortMemoryTest {
     void shouldNeverRefuseAConnectionThatHoldsLittle() {
         Map<String, ConnectionMemory> greedy = new HashMap<>();
         for (int i = 0; i < 500; i++) {
-            fill(greedy.computeIfAbsent("greedy " + i, this::open).standing());
+            fill(greedy.computeIfAbsent("greedy " + i, this::open).longLived());
             closed.forEach(name -> Objects.requireNonNull(greedy.get(name)).close());
             assertThat(memory.bytesTaken())
                     .isLessThanOrEqualTo(
                             LIMIT + plan.account(MemoryUse.CONNECTIONS).reserve() / 2);
         }
-        assertThat(open("polite").standing().tryResize(8 << 10)).isTrue();
+        assertThat(open("polite").longLived().tryResize(8 << 10)).isTrue();
         assertThat(closed).isNotEmpty().isSubsetOf(greedy.keySet());
     }
 
@@ -266,7 +266,7 @@ class PortMemoryTest {
         ConnectionMemory other = open("other");
         evicted.arriving().resize(2 * LIMIT);
         assertThat(closed).containsExactly("evicted");
-        assertThat(evicted.standing().tryResize(1)).isFalse();
+        assertThat(evicted.longLived().tryResize(1)).isFalse();
 
         assertThat(other.arriving().tryResize(1000)).isTrue();
         assertThat(other.arriving().tryResize(LONG)).isFalse();
@@ -320,7 +320,7 @@ class PortMemoryTest {
                 counted.add(memory.bytesTaken());
             }
         });
-        SocketIntake.takeOver(channel, () -> memory).memory().standing().resize(LONG);
+        SocketIntake.takeOver(channel, () -> memory).memory().longLived().resize(LONG);
 
         channel.close();
 
@@ -338,7 +338,7 @@ class PortMemoryTest {
         while (closed.isEmpty()) {
             open("idle");
         }
-        assertThat(first.standing().tryResize(LONG)).isTrue();
+        assertThat(first.longLived().tryResize(LONG)).isTrue();
         assertThat(closed).containsExactly("idle");
     }
 
@@ -348,7 +348,7 @@ class PortMemoryTest {
         ConnectionMemory connection = new PortMemory(plan, (loss, client) -> losses.add(loss))
                 .open(null, Runnable::run, checks::add, () -> {});
         connection.close();
-        assertThat(connection.standing().tryResize(ConnectionStream.STREAM_BYTES))
+        assertThat(connection.longLived().tryResize(ConnectionStream.STREAM_BYTES))
                 .isFalse();
         assertThat(losses).isEmpty();
     }

@@ -27,7 +27,7 @@ final class BackupExtension implements Extension {
         DirectoryGuard directories = resources.peers.directories();
         RecoveredState state = resources.state();
         SharedStore store = state.store();
-        boolean upgraded = resources.files.hadStore && directories.founding() == 0 && store.currentRevision() > 1;
+        boolean upgraded = resources.files.hadStore && directories.bootstrapId() == 0 && store.currentRevision() > 1;
         long quota = config.quotaBackendBytes() < 0 ? BackendQuota.DEFAULT_BYTES : config.quotaBackendBytes();
         timelines = Objects.requireNonNull(resources.files.timelines);
         BackupHost host = new BackupHost(
@@ -37,7 +37,7 @@ final class BackupExtension implements Extension {
                 core.replication().reads(),
                 admin.reports(),
                 timelines,
-                directories::founding,
+                directories::bootstrapId,
                 directories.directory(),
                 ScheduledBackups.openLink(state.walDirectory(), state.identity().clusterId(), upgraded),
                 BackupRoom.beside(

@@ -137,7 +137,7 @@ final class ClientServices {
         var snapshots = new SnapshotStreams(
                 stateMachine.store(),
                 () -> cluster.view().storageVersion(),
-                resources.peers.directories()::founding,
+                resources.peers.directories()::bootstrapId,
                 resources.pools.backups,
                 resources.metrics.disk.backendSnapshotDurationSeconds::observeNanos);
         return new MaintenanceService(

@@ -67,8 +67,8 @@ public final class EtcdServer implements AutoCloseable {
     private final CompletableFuture<Void> published;
 
     /**
-     * Opens the data directory, founds, joins or rejoins a cluster, and starts the loops. Clients are not served yet:
-     * see {@link #services} and {@link #published}.
+     * Opens the data directory, bootstraps, joins or rejoins a cluster, and starts the loops. Clients are not served
+     * yet: see {@link #services} and {@link #published}.
      *
      * @param memory a new plan, which the member shares with its ports
      * @param metrics the metrics of this member

@@ -13,14 +13,14 @@ import java.util.function.LongSupplier;
 record LoginSecrets(SecureRandom random, TokenProvider tokens, PasswordHasher hasher) {
     /**
      * @param besideEtcd whether a member of the cluster runs etcd
-     * @param founding returns the founding ID of the cluster; 0 for none
+     * @param bootstrapId returns the bootstrap ID of the cluster; 0 for none
      */
-    static LoginSecrets open(ServerConfig config, MemberHost host, BooleanSupplier besideEtcd, LongSupplier founding)
+    static LoginSecrets open(ServerConfig config, MemberHost host, BooleanSupplier besideEtcd, LongSupplier bootstrapId)
             throws StartException {
         SecureRandom random = new SecureRandom();
         return new LoginSecrets(
                 random,
-                TokenProviders.open(config, random, host.skippedNanos(), besideEtcd, founding),
+                TokenProviders.open(config, random, host.skippedNanos(), besideEtcd, bootstrapId),
                 new PasswordHasher(random, config.bcryptCost()));
     }
 }

@@ -53,7 +53,7 @@ final class ServerResources {
         this.host = host;
         threads = new MemberThreads(host.loops(), alone, host.onFailure());
         pools = new WorkerPools(threads.owner, new QueueMetrics(metrics.cairn));
-        credentials = LoginSecrets.open(config, host, this::isBesideEtcd, this::founding);
+        credentials = LoginSecrets.open(config, host, this::isBesideEtcd, this::bootstrapId);
         peers = new PeerLinks(config, host.loops(), peerTls, host.routes(), metrics, () -> removed.complete(null));
         var lookups = new BootstrapServices(peers.queries(), new SystemNames(), host.loops(), peerTls::expectName);
         files = new MemberFiles(config, memory, metrics, host, pools, lookups);
@@ -65,8 +65,8 @@ final class ServerResources {
         return peers.hasEtcdMember();
     }
 
-    private long founding() {
-        return peers.directories().founding();
+    private long bootstrapId() {
+        return peers.directories().bootstrapId();
     }
 
     /** The member's identity, log and store. */

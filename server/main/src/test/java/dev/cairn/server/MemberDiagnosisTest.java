@@ -71,7 +71,7 @@ class MemberDiagnosisTest {
     @Test
     void shouldKeepTheIncidentsOfTwoMembersInOneJvmApart() throws Exception {
         try (RunningMember troubled = new RunningMember(directory.resolve("a"));
-                RunningMember sound = new RunningMember(directory.resolve("b"))) {
+                RunningMember healthy = new RunningMember(directory.resolve("b"))) {
             var ignored = AdminGrpc.newBlockingStub(troubled.anonymous())
                     .quotaSet(PrefixQuota.newBuilder()
                             .setPrefix(KEY)
@@ -79,7 +79,7 @@ class MemberDiagnosisTest {
                             .build());
             put(troubled, 100);
             await().atMost(LIMIT).until(() -> evidence(troubled, "low-space").contains("soft quota"));
-            assertThat(evidence(sound, "low-space")).isEmpty();
+            assertThat(evidence(healthy, "low-space")).isEmpty();
         }
     }
 

@@ -41,8 +41,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class FirstCalls {
     private static final int SECONDS_MAX = 20;
-    private static final ByteString KEY = ByteString.copyFromUtf8("rehearsal/1");
-    private static final ByteString END = ByteString.copyFromUtf8("rehearsal0");
+    private static final ByteString KEY = ByteString.copyFromUtf8("warm-up/1");
+    private static final ByteString END = ByteString.copyFromUtf8("warm-up0");
 
     private FirstCalls() {}
 

@@ -44,11 +44,11 @@ final class TrainingCluster {
     /** After a failure, members may run until the process exits. */
     void run() throws Exception {
         List<ListeningMember> members = new ArrayList<>();
-        // In parallel, because founders wait for each other.
-        for (Future<ListeningMember> founder : List.of(start(0), start(1), start(2))) {
-            members.add(founder.get());
+        // In parallel, because initial members wait for each other.
+        for (Future<ListeningMember> initialMember : List.of(start(0), start(1), start(2))) {
+            members.add(initialMember.get());
         }
-        load(members.get(0), "/founded");
+        load(members.get(0), "/bootstrapped");
         members.get(2).stop();
         load(members.get(1), "/stopped");
         members.set(2, start(2).get());

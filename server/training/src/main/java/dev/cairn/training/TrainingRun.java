@@ -19,9 +19,9 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The program from which {@code bin/etcd} records the class cache. After {@link TrainingCluster}, a member is founded
- * alone, stops, is started again by {@link Main}, and answers typical calls. The cache contains the classes for all of
- * this.
+ * The program from which {@code bin/etcd} records the class cache. After {@link TrainingCluster}, a member is
+ * bootstrapped alone, stops, is started again by {@link Main}, and answers typical calls. The cache contains the
+ * classes for all of this.
  */
 public final class TrainingRun {
     /** Generous, because the run may have the lowest priority on a busy machine. */

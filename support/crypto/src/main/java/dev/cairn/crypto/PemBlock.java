@@ -56,7 +56,7 @@ public record PemBlock(String type, String headers, byte[] content, int line, bo
     }
 
     /**
-     * Like {@link #in(byte[])}, but passes over a damaged block if the file has a sound one of its type, as Go does.
+     * Like {@link #in(byte[])}, but passes over a damaged block if the file has a valid one of its type, as Go does.
      *
      * @param skipped is told what is wrong with such a block
      */

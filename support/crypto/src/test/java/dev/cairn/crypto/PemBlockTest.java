@@ -75,16 +75,16 @@ class PemBlockTest {
     }
 
     @Test
-    void shouldSkipABlockThatIsCommentedOutOrDamagedBesideASoundOne() throws Exception {
-        String sound = "-----BEGIN A-----\nAAAA\n-----END A-----\n";
+    void shouldSkipABlockThatIsCommentedOutOrDamagedBesideAValidOne() throws Exception {
+        String valid = "-----BEGIN A-----\nAAAA\n-----END A-----\n";
         for (String retired :
-                List.of("# " + sound, sound.replaceAll("(?m)^", "#"), "old: see -----BEGIN A-----\n", "x" + sound)) {
-            assertThat(PemBlock.in((retired + sound).getBytes(StandardCharsets.US_ASCII)))
+                List.of("# " + valid, valid.replaceAll("(?m)^", "#"), "old: see -----BEGIN A-----\n", "x" + valid)) {
+            assertThat(PemBlock.in((retired + valid).getBytes(StandardCharsets.US_ASCII)))
                     .as(retired)
                     .hasSize(1);
         }
         List<String> skipped = new ArrayList<>();
-        assertThat(PemBlock.in(("-----BEGIN A-----\nAA\n" + sound).getBytes(StandardCharsets.US_ASCII), skipped::add))
+        assertThat(PemBlock.in(("-----BEGIN A-----\nAA\n" + valid).getBytes(StandardCharsets.US_ASCII), skipped::add))
                 .hasSize(1);
         assertThat(skipped).singleElement().asString().startsWith("line 1");
     }

@@ -40,7 +40,7 @@ public final class MemoryAccount {
         return limit;
     }
 
-    /** The bytes that this account can hold beside the standing data of the others. Waiting for more is useless. */
+    /** The bytes that this account can hold beside the long-lived data of the others. Waiting for more is useless. */
     public long capacityAtRest() {
         return Math.min(limit, reserve + plan.borrowableAtRest(this));
     }

@@ -12,12 +12,12 @@ import java.util.function.ToLongFunction;
  *               |--------------------------- planned ----------------------------|
  * </pre>
  *
- * <p>The margin is for garbage, and for bytes that cannot be refused. Standing data takes at most the pool and its own
- * small reserves. That is less than half of the heap, so it fits into the old generation.
+ * <p>The margin is for garbage, and for bytes that cannot be refused. Long-lived data takes at most the pool and its
+ * own small reserves. That is less than half of the heap, so it fits into the old generation.
  *
- * <p><b>Standing data goes first</b>, because a watcher or lease without room is refused, while work in flight only
- * waits. A standing account may borrow some bytes that work in flight still holds. The pool is then overdrawn, so that
- * work cannot borrow them again once it has released them.
+ * <p><b>Long-lived data goes first</b>, because a watcher or lease without room is refused, while work in flight only
+ * waits. A long-lived account may borrow some bytes that work in flight still holds. The pool is then overdrawn, so
+ * that work cannot borrow them again once it has released them.
  */
 public final class MemoryPlan {
     /** The live objects of a server without work, with the classes and buffers of TLS. */
@@ -25,7 +25,7 @@ public final class MemoryPlan {
 
     private static final int MARGIN_PERCENT = 15;
 
-    /** The part of the heap by which standing data may overdraw the pool. It must be less than the margin. */
+    /** The part of the heap by which long-lived data may overdraw the pool. It must be less than the margin. */
     private static final int OVERDRAFT_PERCENT = 10;
 
     private final long heapBytes;
@@ -93,13 +93,13 @@ public final class MemoryPlan {
     /** The part of the pool that the other accounts leave to this one now. */
     long borrowableNow(MemoryAccount borrower) {
         long inFlight = borrowedByOthers(borrower, Lifetime.IN_FLIGHT);
-        long overdraft = borrower.lifetime == Lifetime.STANDING ? heapBytes / 100 * OVERDRAFT_PERCENT : 0;
+        long overdraft = borrower.lifetime == Lifetime.LONG_LIVED ? heapBytes / 100 * OVERDRAFT_PERCENT : 0;
         return Math.max(0, borrowableAtRest(borrower) - Math.max(0, inFlight - overdraft));
     }
 
     /** The part of the pool that the other accounts leave to this one when their work in flight has ended. */
     long borrowableAtRest(MemoryAccount borrower) {
-        return Math.max(0, poolBytes - borrowedByOthers(borrower, Lifetime.STANDING));
+        return Math.max(0, poolBytes - borrowedByOthers(borrower, Lifetime.LONG_LIVED));
     }
 
     private long borrowedByOthers(MemoryAccount borrower, Lifetime lifetime) {

@@ -9,19 +9,19 @@ import java.util.Locale;
  */
 public enum MemoryUse {
     /** Connections and their streams. */
-    CONNECTIONS(4, 3, Lifetime.STANDING),
+    CONNECTIONS(4, 3, Lifetime.LONG_LIVED),
     /** Requests, from their first byte to their response. That includes their wait as proposals. */
     REQUESTS(12, 4, Lifetime.IN_FLIGHT),
     /** Responses that are being built, or that wait for their clients. */
     RESPONSES(9, 4, Lifetime.IN_FLIGHT),
     /** Watchers, without their events. */
-    WATCHERS(2, 2, Lifetime.STANDING),
+    WATCHERS(2, 2, Lifetime.LONG_LIVED),
     /** Events that wait for their watch streams. */
     EVENTS(3, 8, Lifetime.IN_FLIGHT),
     /** Leases and their keys. */
-    LEASES(3, 3, Lifetime.STANDING),
+    LEASES(3, 3, Lifetime.LONG_LIVED),
     /** Users, roles and permissions. */
-    USERS(1, 8, Lifetime.STANDING),
+    USERS(1, 8, Lifetime.LONG_LIVED),
     /** The entries of the Raft log that are in memory, and those on their way into it. */
     LOG(10, 2, Lifetime.IN_FLIGHT),
     /** The store's overlay, its buffered index, and its journal for backups. */
@@ -33,7 +33,7 @@ public enum MemoryUse {
 
     enum Lifetime {
         /** The bytes stay as long as clients like, so waiting for them is useless. */
-        STANDING,
+        LONG_LIVED,
         /** The bytes are released as work proceeds. */
         IN_FLIGHT
     }

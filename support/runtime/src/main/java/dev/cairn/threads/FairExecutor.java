@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FairExecutor {
     /** While this many tasks wait, only clients that have none waiting may add one. */
-    static final int CROWDED = 1024;
+    static final int OVERLOAD_TASKS = 1024;
 
     private final Executor pool;
 
@@ -38,7 +38,7 @@ public final class FairExecutor {
     }
 
     private synchronized void add(@Nullable Object client, Runnable task) {
-        if (count >= CROWDED && waiting.containsKey(client)) {
+        if (count >= OVERLOAD_TASKS && waiting.containsKey(client)) {
             throw new RejectedExecutionException("too many tasks wait");
         }
         pool.execute(() -> next().run());

@@ -52,12 +52,12 @@ class SystemNamesTest {
     @Test
     void shouldSearchPastAFailingDomainAndWaitOnceForASilentServer() throws Exception {
         server.service("_etcd-server._tcp.etcd.b.test", 0, 0, 2380, "m.test")
-                .behave(name -> name.endsWith(".a.test") ? Conduct.FAILING : Conduct.SOUND);
+                .behave(name -> name.endsWith(".a.test") ? Conduct.FAILING : Conduct.HEALTHY);
         List<Names.Service> expected = List.of(new Names.Service(0, 0, 2380, "m.test."));
         assertThat(names.services("_etcd-server._tcp.etcd")).isEqualTo(expected);
         assertThatThrownBy(() -> names.services("x.a.test.")).hasMessage("lookup x.a.test.: server misbehaving");
 
-        server.behave(name -> Conduct.SOUND);
+        server.behave(name -> Conduct.HEALTHY);
         try (NameServer silent = new NameServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
             List<String> asked = new CopyOnWriteArrayList<>();
             silent.behave(name -> {

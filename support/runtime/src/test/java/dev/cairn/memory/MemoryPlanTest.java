@@ -23,20 +23,20 @@ class MemoryPlanTest {
             MemoryPlan plan = MemoryPlan.ofHeap(heap);
             Collections.shuffle(order, random);
             long all = 0;
-            long standing = 0;
+            long longLived = 0;
             for (MemoryUse use : order) {
                 long bytes = fill(plan.account(use));
                 assertThat(bytes).isGreaterThanOrEqualTo(plan.account(use).reserve());
                 all += bytes;
-                standing += use.lifetime == MemoryUse.Lifetime.STANDING ? bytes : 0;
+                longLived += use.lifetime == MemoryUse.Lifetime.LONG_LIVED ? bytes : 0;
             }
             assertThat(all).isLessThan(heap - (10 << 20));
-            assertThat(standing).isLessThan(heap / 2);
+            assertThat(longLived).isLessThan(heap / 2);
         }
     }
 
     @Test
-    void shouldLetStandingDataDisplaceWorkInFlight() {
+    void shouldLetLongLivedDataDisplaceWorkInFlight() {
         MemoryPlan plan = MemoryPlan.ofHeap(192 << 20);
         fill(plan.account(MemoryUse.LOG));
 

@@ -14,13 +14,13 @@ class FairExecutorTest {
         List<Runnable> pool = new ArrayList<>();
         List<String> done = new ArrayList<>();
         FairExecutor fair = new FairExecutor(pool::add);
-        for (int i = 0; i < FairExecutor.CROWDED; i++) {
+        for (int i = 0; i < FairExecutor.OVERLOAD_TASKS; i++) {
             fair.of("busy").execute(() -> done.add("busy"));
         }
         assertThatThrownBy(() -> fair.of("busy").execute(() -> {})).isInstanceOf(RejectedExecutionException.class);
         fair.of("quiet").execute(() -> done.add("quiet"));
 
         pool.forEach(Runnable::run);
-        assertThat(done).startsWith("busy", "quiet", "busy").hasSize(FairExecutor.CROWDED + 1);
+        assertThat(done).startsWith("busy", "quiet", "busy").hasSize(FairExecutor.OVERLOAD_TASKS + 1);
     }
 }

@@ -14,14 +14,14 @@ import java.util.SplittableRandom;
  */
 public record Joins(
         int size,
-        Founding founding,
+        Bootstrap bootstrap,
         long lateMillisMax,
         boolean staleNames,
         int lateCallsPerMille,
         int losses,
         boolean beyondQuorum) {
-    /** A founding needs all listed members at once, so faults often prevent it for as long as they last. */
-    public enum Founding {
+    /** A bootstrap needs all listed members at once, so faults often prevent it for as long as they last. */
+    public enum Bootstrap {
         /** The faults begin when a cluster serves. */
         CALM,
         /** The faults begin at once, and the changes of the size when a cluster serves. */
@@ -34,7 +34,7 @@ public record Joins(
         int dice = random.nextInt(5);
         return new Joins(
                 anySize(random),
-                dice == 0 ? Founding.RESIZED : dice == 1 ? Founding.UNDER_FAULTS : Founding.CALM,
+                dice == 0 ? Bootstrap.RESIZED : dice == 1 ? Bootstrap.UNDER_FAULTS : Bootstrap.CALM,
                 Weights.oneOf(random, 50, 1000, 4000),
                 random.nextInt(3) != 0,
                 (int) Weights.oneOf(random, 0, 0, 20, 100),

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Founding members find each other through keys of the v2 API, with either implementation as the member and as the
+ * Initial members find each other through keys of the v2 API, with either implementation as the member and as the
  * discovery service.
  */
 @Timeout(300)
@@ -67,22 +67,22 @@ class V2DiscoveryTest {
         return service.clientUrl() + "/v2/keys/" + layout;
     }
 
-    private ServerProcess founder(Path server, String name, String url, String... more) {
+    private ServerProcess initialMember(Path server, String name, String url, String... more) {
         List<String> flags = new ArrayList<>(List.of("--name=" + name, "--initial-cluster=", "--discovery=" + url));
         flags.addAll(List.of(more));
         if (!server.equals(Programs.ours())) {
             flags.add("--enable-v2");
         }
-        ServerProcess founder = ServerProcess.prepare(server, directory.resolve(name))
+        ServerProcess initialMember = ServerProcess.prepare(server, directory.resolve(name))
                 .reserve()
                 .withFlags(flags.toArray(String[]::new));
-        running.add(founder);
-        return founder;
+        running.add(initialMember);
+        return initialMember;
     }
 
-    private static void startTogether(List<ServerProcess> founders) {
-        founders.stream()
-                .map(founder -> CompletableFuture.runAsync(founder::start))
+    private static void startTogether(List<ServerProcess> initialMembers) {
+        initialMembers.stream()
+                .map(initialMember -> CompletableFuture.runAsync(initialMember::start))
                 .toList()
                 .forEach(CompletableFuture::join);
     }
@@ -129,32 +129,33 @@ class V2DiscoveryTest {
         "true, true, discovery/one",
         "true, false, _etcd/registry/one",
     })
-    void shouldBootstrapACluster(boolean ourService, boolean ourFounders, String layout) {
+    void shouldBootstrapACluster(boolean ourService, boolean ourInitialMembers, String layout) {
         ServerProcess service = service(ourService);
         String url = token(service, layout, "3");
-        Path program = ourFounders ? Programs.ours() : Etcd34Programs.etcd();
-        List<ServerProcess> founders = new ArrayList<>();
+        Path program = ourInitialMembers ? Programs.ours() : Etcd34Programs.etcd();
+        List<ServerProcess> initialMembers = new ArrayList<>();
         for (String name : List.of("m0", "m1", "m2")) {
-            founders.add(founder(program, name, url));
+            initialMembers.add(initialMember(program, name, url));
         }
-        startTogether(founders);
+        startTogether(initialMembers);
 
         Map<String, String> expected = registered(service, layout);
         assertThat(expected.values())
                 .containsExactlyInAnyOrder(
-                        "m0=" + founders.get(0).peerUrl(),
-                        "m1=" + founders.get(1).peerUrl(),
-                        "m2=" + founders.get(2).peerUrl());
-        for (ServerProcess founder : founders) {
-            founder.await("all members", LIMIT, () -> members(founder).equals(expected));
+                        "m0=" + initialMembers.get(0).peerUrl(),
+                        "m1=" + initialMembers.get(1).peerUrl(),
+                        "m2=" + initialMembers.get(2).peerUrl());
+        for (ServerProcess initialMember : initialMembers) {
+            initialMember.await(
+                    "all members", LIMIT, () -> members(initialMember).equals(expected));
         }
 
-        assertStatistics(founders, expected.keySet());
+        assertStatistics(initialMembers, expected.keySet());
 
         // A later member exceeds the cluster size.
-        ServerProcess late = founder(program, "late", url, "--discovery-fallback=exit");
+        ServerProcess late = initialMember(program, "late", url, "--discovery-fallback=exit");
         assertThat(late.tryStart(LIMIT)).contains("exit code 1");
-        if (ourFounders) {
+        if (ourInitialMembers) {
             assertThat(late.logTail())
                     .contains("failed to join discovery cluster (discovery: cluster is full)")
                     .contains("failed to bootstrap; discovery token was already used")
@@ -163,14 +164,14 @@ class V2DiscoveryTest {
         assertThat(registered(service, layout)).isEqualTo(expected);
 
         // A member that has lost its data is already registered.
-        founders.get(0).kill();
-        founders.get(0).withoutData();
-        assertThat(founders.get(0).tryStart(LIMIT)).contains("exit code 1");
+        initialMembers.get(0).kill();
+        initialMembers.get(0).withoutData();
+        assertThat(initialMembers.get(0).tryStart(LIMIT)).contains("exit code 1");
         // A member with data does not need the discovery service.
         service.kill();
-        founders.get(1).kill();
-        founders.get(1).start();
-        assertThat(members(founders.get(1))).isEqualTo(expected);
+        initialMembers.get(1).kill();
+        initialMembers.get(1).start();
+        assertThat(members(initialMembers.get(1))).isEqualTo(expected);
     }
 
     /**
@@ -234,16 +235,19 @@ class V2DiscoveryTest {
     void shouldRegisterUnderTheSameId() {
         ServerProcess service = service(false);
         String layout = "discovery/both";
-        ServerProcess founder = founder(Programs.ours(), "m0", token(service, layout, "2"));
-        CompletableFuture<String> end = CompletableFuture.supplyAsync(() -> String.valueOf(founder.tryStart(LIMIT)));
+        ServerProcess initialMember = initialMember(Programs.ours(), "m0", token(service, layout, "2"));
+        CompletableFuture<String> end =
+                CompletableFuture.supplyAsync(() -> String.valueOf(initialMember.tryStart(LIMIT)));
         service.await(
-                "the founder's key", LIMIT, () -> registered(service, layout).size() == 1);
-        founder.kill();
+                "the initial member's key",
+                LIMIT,
+                () -> registered(service, layout).size() == 1);
+        initialMember.kill();
         assertThat(end.join()).contains("ended before it was ready");
 
-        founder.withProgram(Etcd34Programs.etcd()).withoutData();
-        assertThat(founder.tryStart(LIMIT)).contains("exit code 1");
-        assertThat(founder.logTail()).contains("has previously registered with discovery service");
+        initialMember.withProgram(Etcd34Programs.etcd()).withoutData();
+        assertThat(initialMember.tryStart(LIMIT)).contains("exit code 1");
+        assertThat(initialMember.logTail()).contains("has previously registered with discovery service");
         assertThat(registered(service, layout)).hasSize(1);
     }
 
@@ -252,9 +256,9 @@ class V2DiscoveryTest {
     void shouldRefuseABadSize(String size) {
         ServerProcess service = service(false);
         String url = token(service, "discovery/bad", size);
-        ServerProcess founder = founder(Programs.ours(), "m0", url);
-        assertThat(founder.tryStart(LIMIT)).contains("exit code 1");
-        assertThat(founder.logTail()).contains("discovery: size key is bad");
+        ServerProcess initialMember = initialMember(Programs.ours(), "m0", url);
+        assertThat(initialMember.tryStart(LIMIT)).contains("exit code 1");
+        assertThat(initialMember.logTail()).contains("discovery: size key is bad");
     }
 
     @Test
@@ -272,13 +276,13 @@ class V2DiscoveryTest {
         });
         front.start();
         try {
-            ServerProcess founder = founder(
+            ServerProcess initialMember = initialMember(
                     Programs.ours(),
                     "a",
                     "http://u:p@127.0.0.1:" + front.getAddress().getPort() + "/v2/keys/token");
-            founder.start();
+            initialMember.start();
 
-            assertThat(registered(service, "token").values()).containsExactly("a=" + founder.peerUrl());
+            assertThat(registered(service, "token").values()).containsExactly("a=" + initialMember.peerUrl());
             assertThat(credentials).containsOnly("Basic dTpw");
         } finally {
             front.stop(0);

@@ -77,7 +77,7 @@ final class CompactingCopy {
                     }
                 }
                 if (missing != 0) {
-                    // The copy would look sound without the records that damaged pages hide.
+                    // The copy would look intact without the records that damaged pages hide.
                     throw new DamagedPagesException("table " + table.name() + " lacks " + missing + " records");
                 }
             }

@@ -46,7 +46,8 @@ public final class Doctor {
         ClusterReports cluster = new ClusterReports(
                 asker, rows.stream().map(row -> visible(row, detail)).toList());
         boolean clientsSuffer = SymptomRules.clientsSuffer(cluster);
-        boolean crowded = cluster.highest(Vitals::getFullQueuesCount) + cluster.highest(Vitals::getSlowWatchers) > 0;
+        boolean isOverloaded =
+                cluster.highest(Vitals::getFullQueuesCount) + cluster.highest(Vitals::getSlowWatchers) > 0;
         List<Finding> findings = Stream.of(
                         SymptomRules.findings(cluster),
                         NetworkRules.findings(cluster, clientsSuffer),
@@ -61,7 +62,7 @@ public final class Doctor {
                         SpaceRules.findings(
                                 cluster, detail == Detail.ROOT ? usage : UsageResponse.getDefaultInstance()),
                         UpkeepRules.findings(cluster),
-                        clientsSuffer || crowded ? ClientRules.findings(cluster) : List.<Finding.Builder>of())
+                        clientsSuffer || isOverloaded ? ClientRules.findings(cluster) : List.<Finding.Builder>of())
                 .flatMap(List::stream)
                 .map(Finding.Builder::build)
                 .toList();

@@ -190,7 +190,7 @@ final class MemberRules {
             return slowForLonger(member, finding);
         }
         return Optional.of(finding.addEvidence("syncs of the log in the last seconds: " + Texts.latency(syncs)
-                + "; a sound disk takes less than 10 ms"));
+                + "; a healthy disk takes less than 10 ms"));
     }
 
     /** Checks the longer windows, which reveal a slow disk that gets few writes, or one that stalls only at times. */

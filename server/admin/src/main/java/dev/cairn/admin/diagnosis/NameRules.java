@@ -11,7 +11,7 @@ import java.util.List;
 /** Findings about name servers. Stateless. */
 final class NameRules {
     /** Replaces the advice for a member that is late because of a lookup. */
-    static final String DNS_FIRST = "Mend DNS first. The member itself may be sound.";
+    static final String DNS_FIRST = "Mend DNS first. The member itself may be healthy.";
 
     private static final int SHOWN_MAX = 3;
 

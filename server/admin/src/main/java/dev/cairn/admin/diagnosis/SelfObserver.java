@@ -51,7 +51,7 @@ public final class SelfObserver {
     private static final Duration STATE_INTERVAL = Duration.ofMillis(100);
     private static final Duration SECOND = Duration.ofSeconds(1);
 
-    /** More than reports are apart, plus the time that a sound member takes to apply an entry. */
+    /** More than reports are apart, plus the time that a healthy member takes to apply an entry. */
     private static final int COMMITTED_SECONDS = 4;
 
     /** The minute for which incidents are kept, and the time in which the peers learn of the new member. */

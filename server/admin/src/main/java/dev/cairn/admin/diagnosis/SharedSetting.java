@@ -16,8 +16,8 @@ enum SharedSetting {
     MAX_TXN_OPS(ServerConfig::maxTxnOps, "a transaction passes at one member and fails at another"),
     MAX_CONCURRENT_STREAMS(ServerConfig::maxConcurrentStreams, "a client's calls wait at one member only"),
     MAX_LEARNERS(ServerConfig::maxLearners, "one member adds a learner that another refuses"),
-    HEARTBEAT_INTERVAL(ServerConfig::heartbeatIntervalMillis, "a follower may give up on a sound leader"),
-    ELECTION_TIMEOUT(ServerConfig::electionTimeoutMillis, "a follower may give up on a sound leader"),
+    HEARTBEAT_INTERVAL(ServerConfig::heartbeatIntervalMillis, "a follower may give up on a healthy leader"),
+    ELECTION_TIMEOUT(ServerConfig::electionTimeoutMillis, "a follower may give up on a healthy leader"),
     PRE_VOTE(ServerConfig::preVote, "a member without it deposes the leader when it returns"),
     AUTO_COMPACTION_RETENTION(SharedSetting::retention, "only the leader's counts, so it changes with an election"),
     GRPC_KEEPALIVE_MIN_TIME(

@@ -46,7 +46,7 @@ final class SymptomRules {
     /**
      * Errors that are the client's problem if they are rare. If many calls get them, the cluster has probably changed
      * in a way that its clients have not noticed. Expired tokens are not among them, because they can be most calls of
-     * a sound client that is often idle. A client that does not renew its token is reported as failing.
+     * a healthy client that is often idle. A client that does not renew its token is reported as failing.
      */
     private static final Set<String> SUSPECT_REJECTIONS =
             Set.of(EtcdError.FUTURE_REVISION.message(), EtcdError.NOT_SUPPORTED_FOR_LEARNER.message());

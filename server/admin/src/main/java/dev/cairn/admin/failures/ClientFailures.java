@@ -23,7 +23,7 @@ public final class ClientFailures {
     private static final int METHODS_MAX = 4;
     private static final int REPORTED_MAX = 8;
 
-    /** The key of the run of stuck watchers. It is no method's name, so that sound watchers do not end the run. */
+    /** The key of the run of stuck watchers. It is no method's name, so that healthy watchers do not end the run. */
     private static final String STUCK_WATCHERS = "stuck watchers";
 
     private final Map<String, FailureRun> runs = new ConcurrentHashMap<>(METHODS_MAX);

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Recognizes watchers that retry a compacted revision. A sound client, such as Kubernetes, is refused once for each
+ * Recognizes watchers that retry a compacted revision. A healthy client, such as Kubernetes, is refused once for each
  * watcher and then reads its keys again. Thread-safe; remembers about {@value #WATCHES_MAX} watches.
  */
 public final class CompactedWatches {

@@ -11,11 +11,11 @@ import java.util.stream.Stream;
 
 /** What a failed call says about its client. The kind decides how long failures must last to raise a finding. */
 enum FailureKind {
-    /** An answer that a sound client expects, however often it gets it. */
+    /** An answer that a healthy client expects, however often it gets it. */
     EXPECTED,
     /** The request is wrong or forbidden, and a retry cannot help. */
     PERMANENT,
-    /** A sound client may get a burst of these, but not again and again, not even on new connections. */
+    /** A healthy client may get a burst of these, but not again and again, not even on new connections. */
     AVOIDABLE,
     /** Any connection may get a burst of these, as when its lease expires. Its client then recovers. */
     TRANSIENT,

@@ -44,7 +44,7 @@ class ClientFailuresTest {
     }
 
     @Test
-    void shouldFindAJobWithAConnectionForEachCallBesideASoundOneAndThenForgetIt() {
+    void shouldFindAJobWithAConnectionForEachCallBesideAHealthyOneAndThenForgetIt() {
         for (int port = 1; port <= 71; port++) {
             connection(port, "").ended(KVGrpc.getTxnMethod(), EtcdError.TOO_MANY_OPERATIONS.status());
             connection(port, "").ended(KVGrpc.getRangeMethod(), Status.OK);
@@ -87,7 +87,7 @@ class ClientFailuresTest {
     }
 
     @Test
-    void shouldFindAWatcherThatRetriesACompactedRevisionBesideSoundOnes() {
+    void shouldFindAWatcherThatRetriesACompactedRevisionBesideHealthyOnes() {
         repeat(round -> {
             connection(1, "").watchesCompacted(KEY, 5);
             connection(1, "").ended(WatchGrpc.getWatchMethod(), Status.OK);

@@ -34,15 +34,15 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Each test changes the reports of three sound members, of which the first leads and asks. */
+/** Each test changes the reports of three healthy members, of which the first leads and asks. */
 class DoctorTest {
     private static final long NOW_SECONDS = 1_800_000_000;
     private static final long DAY_SECONDS = 86_400;
 
-    private final List<MemberOverview.Builder> rows = new ArrayList<>(List.of(sound(1), sound(2), sound(3)));
+    private final List<MemberOverview.Builder> rows = new ArrayList<>(List.of(healthy(1), healthy(2), healthy(3)));
     private final UsageResponse.Builder usage = UsageResponse.newBuilder();
 
-    private static MemberOverview.Builder sound(long id) {
+    private static MemberOverview.Builder healthy(long id) {
         MemberOverview.Builder row = MemberOverview.newBuilder()
                 .setId(id)
                 .setName("member" + id)
@@ -110,7 +110,7 @@ class DoctorTest {
     }
 
     @Test
-    void shouldFindNothingInASoundCluster() {
+    void shouldFindNothingInAHealthyCluster() {
         assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).isEqualTo("No action is needed.\n\n");
         assertThat(states()).containsOnly(State.HEALTHY);
     }
@@ -133,7 +133,7 @@ class DoctorTest {
         silence(2);
         silence(3);
         vitals(1).setLeader(2);
-        rows.add(sound(4).setLearner(true).clearReport());
+        rows.add(healthy(4).setLearner(true).clearReport());
         assertThat(kinds()).containsExactly("no-leader", "member-down", "member-down", "different-versions");
         assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).contains("the quorum is lost", "1 of 3 voters");
     }
@@ -194,8 +194,8 @@ class DoctorTest {
         Diagnosis ofSecond = Diagnosis.newBuilder()
                 .setMember(2)
                 .setLeader(1)
-                .addMembers(sound(1).clearVersion())
-                .addMembers(sound(2))
+                .addMembers(healthy(1).clearVersion())
+                .addMembers(healthy(2))
                 .build();
 
         Diagnosis merged =
@@ -777,7 +777,7 @@ class DoctorTest {
         assertThat(Pattern.compile("- alert: (\\w+)").matcher(rules).results().map(alert -> alert.group(1)))
                 .hasSameElementsAs(faults.stream().map(Fault::alert).toList());
         for (Fault fault : faults) {
-            rows.replaceAll(row -> sound(row.getId()));
+            rows.replaceAll(row -> healthy(row.getId()));
             vitals(2).setUptimeMillis(3_600_000);
             fault.staging().run();
             assertThat(kinds()).as(fault.alert()).contains(fault.kind());
@@ -861,7 +861,7 @@ class DoctorTest {
     }
 
     @Test
-    void shouldTellAnotherFoundingFromTheTracesOfARepair() {
+    void shouldTellAnotherBootstrapFromTheTracesOfARepair() {
         vitals(1)
                 .setRecentRepair(true)
                 .addIncidentsBuilder()
@@ -870,7 +870,7 @@ class DoctorTest {
         assertThat(kinds()).isEmpty();
         vitals(1)
                 .addIncidentsBuilder()
-                .setText(Incident.PEER_OF_OTHER_FOUNDING.name())
+                .setText(Incident.PEER_OF_OTHER_BOOTSTRAP.name())
                 .setCount(1);
         assertThat(only("other-founding", Severity.CRITICAL)).contains("Delete no directory");
     }

@@ -30,12 +30,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names and lists the files in the backup directory of one founding of a cluster. Immutable; each listing reads the
+ * Names and lists the files in the backup directory of one bootstrap of a cluster. Immutable; each listing reads the
  * directory again.
  *
  * <pre>
- * BACKUP-DIR/CLUSTER-FOUNDING/
- *                            one directory per founding
+ * BACKUP-DIR/CLUSTER-BOOTSTRAP/
+ *                            one directory per bootstrap
  *   20261122T031500Z-0000000000000004711-0000000000000005120-tTIMELINE.db
  *                            full backup: time in UTC, newest revision, index of the last log entry, timeline
  *   MEMBER.part              a full backup that this member is writing, or has not finished
@@ -56,7 +56,7 @@ public final class BackupDirectory {
     private static final Pattern FULL = Pattern.compile("(\\d{8}T\\d{6}Z)-(\\d{19})-(\\d{19})-t([0-9a-f]{16})\\.db");
     private static final Pattern SEGMENT =
             Pattern.compile("(\\d{19})-t([0-9a-f]{16})-([0-9a-f]{16})-(\\d{1,18})(?:-(\\d{19})-(\\d{19}))?\\.log");
-    private static final Pattern FOUNDING = Pattern.compile("[0-9a-f]{16}(-[0-9a-f]{16})?");
+    private static final Pattern BOOTSTRAP_DIRECTORY = Pattern.compile("[0-9a-f]{16}(-[0-9a-f]{16})?");
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'");
 
     /** All files that name a timeline share this line, because within a branch any of them may continue another. */
@@ -196,9 +196,9 @@ public final class BackupDirectory {
      */
     public record Writer(long line, long timeline, long member) {}
 
-    /** The directory of a founding within a backup directory. */
-    public static BackupDirectory of(Path top, long cluster, long founding) {
-        return named(top, BackupLink.directoryOf(cluster, founding));
+    /** The directory of a bootstrap within a backup directory. */
+    public static BackupDirectory of(Path top, long cluster, long bootstrapId) {
+        return named(top, BackupLink.directoryOf(cluster, bootstrapId));
     }
 
     /** The directory of this name within a backup directory. */
@@ -237,13 +237,13 @@ public final class BackupDirectory {
     }
 
     /**
-     * Lists the directories of foundings in the backup directory whose names match the predicate. Each result has all
+     * Lists the directories of bootstraps in the backup directory whose names match the predicate. Each result has all
      * markers and links, but at most {@link #SAMPLE_FILES} files from each of the two levels.
      */
     public List<Inventory> siblings(Predicate<String> names) throws IOException {
         List<Inventory> found = new ArrayList<>();
         for (Path each : Directories.list(top)) {
-            if (isFounding(nameOf(each)) && names.test(nameOf(each))) {
+            if (isBootstrapDirectory(nameOf(each)) && names.test(nameOf(each))) {
                 found.add(named(top, nameOf(each)).sample());
             }
         }
@@ -272,7 +272,7 @@ public final class BackupDirectory {
         return path;
     }
 
-    /** The name of the directory of the founding. */
+    /** The name of the directory of the bootstrap. */
     public String name() {
         return nameOf(path);
     }
@@ -359,7 +359,7 @@ public final class BackupDirectory {
         Directories.sync(archive());
     }
 
-    /** The path of a file relative to the backup directory. It begins with the directory of the founding. */
+    /** The path of a file relative to the backup directory. It begins with the directory of the bootstrap. */
     public String relative(Path file) {
         return top.relativize(file).toString().replace(file.getFileSystem().getSeparator(), "/");
     }
@@ -369,14 +369,14 @@ public final class BackupDirectory {
         return FULL.matcher(name).matches() || SEGMENT.matcher(name).matches() || LegacyLayout.isBackup(name);
     }
 
-    /** Whether the directory of a founding could have this name. */
-    public static boolean isFounding(String name) {
-        return FOUNDING.matcher(name).matches();
+    /** Whether the directory of a bootstrap could have this name. */
+    public static boolean isBootstrapDirectory(String name) {
+        return BOOTSTRAP_DIRECTORY.matcher(name).matches();
     }
 
-    /** Whether this name is a cluster ID without a founding ID. */
+    /** Whether this name is a cluster ID without a bootstrap ID. */
     public static boolean isClusterId(String name) {
-        return isFounding(name) && name.indexOf('-') < 0;
+        return isBootstrapDirectory(name) && name.indexOf('-') < 0;
     }
 
     /** The prefix of the names of all segments that begin right after this revision. */

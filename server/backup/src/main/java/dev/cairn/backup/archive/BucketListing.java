@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The objects of one founding in a bucket, with their sizes and forms. Immutable.
+ * The objects of one bootstrap in a bucket, with their sizes and forms. Immutable.
  *
  * @param all the objects, whether encrypted or not
  * @param bytes the size of each usable object; 0 if it stands for a run. With a key, the encrypted objects are usable;

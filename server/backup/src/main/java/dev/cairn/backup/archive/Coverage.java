@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The revisions that the backups of a branch can restore, if its full backups are sound. Immutable.
+ * The revisions that the backups of a branch can restore, if its full backups are intact. Immutable.
  *
  * @param ranges in ascending order, with a gap between each two
  * @param damage the damaged segments, each with its reason

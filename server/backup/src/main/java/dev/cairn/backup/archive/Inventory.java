@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The files in the directory of one founding, on a disk or in a bucket, as their names describe them. Immutable.
+ * The files in the directory of one bootstrap, on a disk or in a bucket, as their names describe them. Immutable.
  *
  * @param omitted what {@code files} leaves out, because the directory has too many to keep in memory
  */

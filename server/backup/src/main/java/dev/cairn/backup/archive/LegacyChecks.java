@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * Refuses a restore that would mix the files of two clusters in the {@link LegacyLayout}. Those files name neither a
- * founding nor a timeline, so only markers and their content tell the clusters apart. Confined to one thread.
+ * bootstrap nor a timeline, so only markers and their content tell the clusters apart. Confined to one thread.
  */
 public final class LegacyChecks {
     private static final int ROWS_MAX = 256;
@@ -55,7 +55,7 @@ public final class LegacyChecks {
     }
 
     /**
-     * Refuses a point in time that contradicts the archive in a directory without a founding ID. Two clusters with the
+     * Refuses a point in time that contradicts the archive in a directory without a bootstrap ID. Two clusters with the
      * same ID shared such a directory, so a link to it does not prove that this cluster wrote its files.
      *
      * @param place what the operator has named

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * mixing them up.
  *
  * <pre>
- * BACKUP-DIR/CLUSTER/                          the oldest releases had no founding ID
+ * BACKUP-DIR/CLUSTER/                          the oldest releases had no bootstrap ID
  *   TIME-REVISION[-INDEX][-LINE].db            no line if the archive was switched off; the oldest have no index
  *   archive/REVISION-LINE-MEMBER-MILLIS.log    the same name in a bucket; the header also has the line
  *   archive/conflict-LINE-LINE                 a cluster and its copy have written these lines at the same time
@@ -34,8 +34,8 @@ public final class LegacyLayout {
             Pattern.compile("(\\d{8}T\\d{6}Z)-(\\d{19})(?:-(\\d{19}))?(?:-([0-9a-f]{16}))?\\.db");
     private static final Pattern SEGMENT = Pattern.compile("(\\d{19})-([0-9a-f]{16})-([0-9a-f]{16})-(\\d{1,18})\\.log");
 
-    /** A cluster ID alone selects all its foundings. With this suffix it selects only the legacy directory. */
-    private static final String NO_FOUNDING = '-' + BackupDirectory.hex(0);
+    /** A cluster ID alone selects all its bootstraps. With this suffix it selects only the legacy directory. */
+    private static final String NO_BOOTSTRAP_ID = '-' + BackupDirectory.hex(0);
 
     private LegacyLayout() {}
 
@@ -85,23 +85,23 @@ public final class LegacyLayout {
     /** The ID that stands in for the timeline of a directory's legacy files: the last ID in its name. */
     static long timelineOf(BackupDirectory directory) {
         String name = directory.name();
-        return BackupDirectory.isFounding(name)
+        return BackupDirectory.isBootstrapDirectory(name)
                 ? Long.parseUnsignedLong(name.substring(name.length() - 16), 16)
                 : name.hashCode();
     }
 
-    /** The name of the directory that a cluster has used before it had a founding ID. */
+    /** The name of the directory that a cluster has used before it had a bootstrap ID. */
     public static String directoryOf(long cluster) {
         return BackupLink.directoryOf(cluster);
     }
 
     /** The name with which an operator selects only this directory. */
     public static String selectorOf(String directory) {
-        return BackupDirectory.isClusterId(directory) ? directory + NO_FOUNDING : directory;
+        return BackupDirectory.isClusterId(directory) ? directory + NO_BOOTSTRAP_ID : directory;
     }
 
-    /** The inverse of {@link #selectorOf}. No founding has the ID 0, so other names are returned as they are. */
+    /** The inverse of {@link #selectorOf}. No bootstrap has the ID 0, so other names are returned as they are. */
     public static String selectedBy(String selector) {
-        return selector.replaceFirst(NO_FOUNDING + "$", "");
+        return selector.replaceFirst(NO_BOOTSTRAP_ID + "$", "");
     }
 }

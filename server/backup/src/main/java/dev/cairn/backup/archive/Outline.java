@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the names in the directory of a founding, in memory that does not depend on their number. Confined to one
+ * Collects the names in the directory of a bootstrap, in memory that does not depend on their number. Confined to one
  * thread at a time.
  *
  * <pre>

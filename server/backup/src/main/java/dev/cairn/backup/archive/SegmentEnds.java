@@ -24,9 +24,9 @@ public final class SegmentEnds {
     /**
      * The result of reading a whole segment.
      *
-     * @param end where the sound part ends
-     * @param time the time of the last sound group
-     * @param damage null if the segment is sound, or only cut off by a crash
+     * @param end where the intact part ends
+     * @param time the time of the last intact group
+     * @param damage null if the segment is intact, or only cut off by a crash
      */
     public record Checked(
             Position end, Instant time, @Nullable ArchiveException damage) {}
@@ -63,7 +63,7 @@ public final class SegmentEnds {
 
     /**
      * Reads a whole segment and verifies its checksums. If it is damaged, later calls of {@link #of} return the end of
-     * the sound part.
+     * the intact part.
      */
     public Checked check(Segment segment) throws IOException {
         long bytes = Files.size(segment.file());

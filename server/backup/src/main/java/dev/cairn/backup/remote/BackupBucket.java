@@ -102,11 +102,11 @@ public final class BackupBucket {
         return new BackupBucket(bucket, url.parent(), encryption, limits);
     }
 
-    /** The names of the directories of foundings directly below the prefix. */
-    List<String> foundings() throws IOException {
+    /** The names of the directories of bootstraps directly below the prefix. */
+    List<String> bootstrapDirectories() throws IOException {
         Set<String> found = new TreeSet<>();
         forEach("", (name, usable, bytes) -> {
-            if (name.endsWith("/") && BackupDirectory.isFounding(name.replace("/", ""))) {
+            if (name.endsWith("/") && BackupDirectory.isBootstrapDirectory(name.replace("/", ""))) {
                 found.add(name.replace("/", ""));
             }
         });
@@ -114,12 +114,12 @@ public final class BackupBucket {
     }
 
     /**
-     * Lists the directories of foundings below the prefix whose names match the predicate. Each result has all markers
+     * Lists the directories of bootstraps below the prefix whose names match the predicate. Each result has all markers
      * and links, but only the first page of its full backups and of its segments.
      */
     public List<Inventory> siblings(BackupDirectory directory, Predicate<String> names) throws IOException {
         List<Inventory> found = new ArrayList<>();
-        for (String name : foundings()) {
+        for (String name : bootstrapDirectories()) {
             if (names.test(name)) {
                 BackupDirectory sibling = BackupDirectory.named(directory.top(), name);
                 Outline outline = newOutline(sibling, null);
@@ -133,14 +133,14 @@ public final class BackupBucket {
         return found;
     }
 
-    /** Whether any founding below the prefix has an encrypted full backup. */
+    /** Whether any bootstrap below the prefix has an encrypted full backup. */
     public boolean hasEncryptedBackups() throws IOException {
         boolean[] found = {false};
-        for (String founding : foundings()) {
+        for (String bootstrapId : bootstrapDirectories()) {
             String after = "";
             while (after != null && !found[0]) {
                 after = page(
-                        founding + '/',
+                        bootstrapId + '/',
                         after,
                         (name, usable, bytes) -> found[0] |= name.endsWith(".db") && usable == encrypts());
             }
@@ -148,7 +148,7 @@ public final class BackupBucket {
         return found[0];
     }
 
-    /** Reads all names in the directory of a founding. The result has every full backup, but may omit segments. */
+    /** Reads all names in the directory of a bootstrap. The result has every full backup, but may omit segments. */
     BucketListing list(BackupDirectory directory) throws IOException {
         Outline outline = new Outline(directory, new Outline.Limits(Integer.MAX_VALUE, limits.segments()), true, null);
         readLevel(outline, directory.path(), "");

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The backups at the <i>place</i> that an operator names, in a directory or a bucket. {@code BACKUPS} selects all
- * foundings, {@code BACKUPS/CLUSTER} those with one cluster ID, and {@code BACKUPS/CLUSTER-FOUNDING} a single one.
+ * bootstraps, {@code BACKUPS/CLUSTER} those with one cluster ID, and {@code BACKUPS/CLUSTER-BOOTSTRAP} a single one.
  * Messages name files by their path at that place, not by that of a download. Confined to one thread.
  */
 public final class BackupSource {
@@ -58,10 +58,10 @@ public final class BackupSource {
      */
     public record Reach(long highestRevision, Instant newest) {
         /** Links count too. A restored cluster writes its link at once, but its first backup may take long or fail. */
-        static Reach of(List<Inventory> foundings) {
-            Catalog files = foundings.stream().map(Inventory::files).reduce(Catalog.EMPTY, Catalog::and);
-            List<BackupLink> links = foundings.stream()
-                    .flatMap(founding -> founding.links().stream())
+        static Reach of(List<Inventory> bootstraps) {
+            Catalog files = bootstraps.stream().map(Inventory::files).reduce(Catalog.EMPTY, Catalog::and);
+            List<BackupLink> links = bootstraps.stream()
+                    .flatMap(bootstrapId -> bootstrapId.links().stream())
                     .toList();
             return new Reach(
                     links.stream().mapToLong(BackupLink::revision).reduce(files.highestRevision(), Math::max),
@@ -80,8 +80,8 @@ public final class BackupSource {
     }
 
     public static BackupSource of(BackupBucket bucket) throws IOException {
-        boolean one = BackupDirectory.isFounding(bucket.url().name())
-                && bucket.foundings().isEmpty();
+        boolean one = BackupDirectory.isBootstrapDirectory(bucket.url().name())
+                && bucket.bootstrapDirectories().isEmpty();
         BackupBucket top = one ? bucket.parent() : bucket;
         return new BackupSource(
                 top, top.url().toString(), null, one ? bucket.url().name() : null);
@@ -96,7 +96,10 @@ public final class BackupSource {
                 ? directory.toRealPath()
                 : directory.toAbsolutePath().normalize();
         Path parent = absolute.getParent();
-        Path top = parent != null && bucketAt(absolute, null).foundings().isEmpty() ? parent : absolute;
+        Path top = parent != null
+                        && bucketAt(absolute, null).bootstrapDirectories().isEmpty()
+                ? parent
+                : absolute;
         return new BackupSource(
                 bucketAt(top, encryption),
                 top.toString(),
@@ -128,7 +131,7 @@ public final class BackupSource {
             found.add(list(root, LegacyLayout.selectedBy(named)));
         } else {
             String cluster = named == null ? "" : named;
-            for (String name : top.foundings()) {
+            for (String name : top.bootstrapDirectories()) {
                 BucketListing listing = list(root, name);
                 if (name.startsWith(cluster)
                         || listing.all().links().stream()
@@ -150,13 +153,15 @@ public final class BackupSource {
     }
 
     /**
-     * The reach of all foundings, including those that the place does not select. Clients may have seen the revisions
+     * The reach of all bootstraps, including those that the place does not select. Clients may have seen the revisions
      * of any of them.
      */
     public Reach known() throws IOException {
         try {
             List<Inventory> all = new ArrayList<>();
-            for (String name : named != null && !BackupDirectory.isFounding(named) ? List.of(named) : top.foundings()) {
+            for (String name : named != null && !BackupDirectory.isBootstrapDirectory(named)
+                    ? List.of(named)
+                    : top.bootstrapDirectories()) {
                 Inventory seen = listed.get(name);
                 all.add(seen == null ? list(Path.of("unread"), name).all() : seen);
             }

@@ -126,7 +126,7 @@ public final class BranchChoice {
     /**
      * The branches that began before the given branch and were still written after it had begun. A branch begins with
      * the first full backup in its last directory. A real restore stops the old cluster first, so if there is such a
-     * branch, the given one is probably a rehearsal or a clone.
+     * branch, the given one is probably a restore drill or a clone.
      */
     public List<Branch> eldersThatWentOn(Branch branch) throws IOException {
         Instant begun = beginning(branch);

@@ -20,7 +20,9 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the files of some foundings readable, by downloading and decrypting them on demand. Confined to one thread. */
+/**
+ * Makes the files of some bootstraps readable, by downloading and decrypting them on demand. Confined to one thread.
+ */
 final class Downloads implements PointInTime.Fetcher {
     private final BackupBucket bucket;
     private final List<BucketListing> listings;

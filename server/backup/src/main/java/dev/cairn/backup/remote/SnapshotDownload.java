@@ -24,9 +24,9 @@ public final class SnapshotDownload {
         }
         String name = url.name().substring(0, url.name().lastIndexOf(".db")) + ".db";
         Path file = scratch.resolve("snapshot.db");
-        // The authenticated name of an object includes the directory of its founding.
-        String founding = url.parent().name();
-        bucket.parent().parent().download(founding.isEmpty() ? name : founding + '/' + name, file, bytes -> {});
+        // The authenticated name of an object includes the directory of its bootstrap.
+        String bootstrapId = url.parent().name();
+        bucket.parent().parent().download(bootstrapId.isEmpty() ? name : bootstrapId + '/' + name, file, bytes -> {});
         return file;
     }
 

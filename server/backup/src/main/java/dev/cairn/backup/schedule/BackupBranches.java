@@ -45,7 +45,7 @@ record BackupBranches(Inventory found, History history, Branch own, List<Branch>
         void mark(String name) throws IOException;
     }
 
-    /** Lists the directories of other foundings at the destination whose names match the predicate. */
+    /** Lists the directories of other bootstraps at the destination whose names match the predicate. */
     @FunctionalInterface
     interface Siblings {
         List<Inventory> list(Predicate<String> names) throws IOException;
@@ -126,7 +126,7 @@ record BackupBranches(Inventory found, History history, Branch own, List<Branch>
 
     /**
      * Removes the marker that abandons this cluster's branch, if the cluster still runs. That happens when the operator
-     * chose a restore that was only a rehearsal. With the marker in place, the next restore would return the other
+     * chose a restore that was only a restore drill. With the marker in place, the next restore would return the other
      * cluster's data without asking.
      *
      * @return whether the marker was removed

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parts of a member that scheduled backups use. All of them are thread-safe.
  *
- * @param founding returns the founding ID of the cluster; 0 for none
+ * @param bootstrapId returns the bootstrap ID of the cluster; 0 for none
  * @param directoryId the ID of the data directory
  * @param link the result of {@link ScheduledBackups#openLink}
  * @param newThread returns a pool of one thread with this name
@@ -29,7 +29,7 @@ public record BackupHost(
         ReadGate reads,
         MemberReports reports,
         Timelines timelines,
-        LongSupplier founding,
+        LongSupplier bootstrapId,
         long directoryId,
         @Nullable BackupLink link,
         BackupRoom room,

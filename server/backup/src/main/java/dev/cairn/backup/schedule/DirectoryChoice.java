@@ -13,21 +13,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the directory for a member's backups, which is normally named after the founding ID. A cluster with etcd
- * members may never get a founding ID. The directory is then named after the ID of the member's data directory, which
+ * Chooses the directory for a member's backups, which is normally named after the bootstrap ID. A cluster with etcd
+ * members may never get a bootstrap ID. The directory is then named after the ID of the member's data directory, which
  * is just as unique. One thread calls {@link #update}; any thread reads.
  */
 final class DirectoryChoice implements Supplier<BackupDirectory> {
-    /** How long a writer waits for a founding ID. */
+    /** How long a writer waits for a bootstrap ID. */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Path top;
     private final long cluster;
-    private final LongSupplier founding;
+    private final LongSupplier bootstrapId;
     private final long standIn;
 
     /**
-     * The links to write into the directory. The set stays small, because a founding ID changes only to a lower one.
+     * The links to write into the directory. The set stays small, because a bootstrap ID changes only to a lower one.
      */
     private final Set<BackupLink> links = ConcurrentHashMap.newKeySet();
 
@@ -35,18 +35,18 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
     private volatile long id;
 
     /**
-     * @param founding returns the founding ID of the cluster; 0 for none
-     * @param standIn the ID that names the directory if there is no founding ID
+     * @param bootstrapId returns the bootstrap ID of the cluster; 0 for none
+     * @param standIn the ID that names the directory if there is no bootstrap ID
      * @param link the link that is stored in the member's data directory; null if there is none
      */
     DirectoryChoice(
-            Path top, long cluster, LongSupplier founding, long standIn, @Nullable BackupLink link, long nowNanos) {
+            Path top, long cluster, LongSupplier bootstrapId, long standIn, @Nullable BackupLink link, long nowNanos) {
         if (link != null) {
             links.add(link);
         }
         this.top = top;
         this.cluster = cluster;
-        this.founding = founding;
+        this.bootstrapId = bootstrapId;
         this.standIn = standIn;
         this.followedNanos = nowNanos;
     }
@@ -54,15 +54,15 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
     /**
      * Returns whether a directory has been chosen. Nothing may be written before that.
      *
-     * @param hasEtcdPeer whether a member runs etcd, so that waiting for a founding ID is of no use
+     * @param hasEtcdPeer whether a member runs etcd, so that waiting for a bootstrap ID is of no use
      */
     boolean update(boolean writes, boolean hasEtcdPeer, long nowNanos) {
-        long founded = founding.getAsLong();
-        if (founded != 0) {
-            if (id != 0 && id != founded) {
+        long bootstrapped = bootstrapId.getAsLong();
+        if (bootstrapped != 0) {
+            if (id != 0 && id != bootstrapped) {
                 links.add(linkTo(id));
             }
-            id = founded;
+            id = bootstrapped;
         } else if (!writes) {
             followedNanos = nowNanos;
         } else if (hasEtcdPeer || nowNanos - followedNanos >= WAIT_NANOS) {
@@ -81,7 +81,7 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
      */
     void writeLinks() throws IOException {
         BackupDirectory directory = get();
-        // Link to the directory that was used before there was a founding ID. Only files of earlier releases need this
+        // Link to the directory that was used before there was a bootstrap ID. Only files of earlier releases need this
         // link; the timelines connect all other files.
         if (id != standIn
                 && Files.isDirectory(BackupDirectory.of(top, cluster, standIn).path())) {

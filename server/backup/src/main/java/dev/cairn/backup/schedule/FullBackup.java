@@ -60,7 +60,7 @@ final class FullBackup {
     }
 
     /** Writes and verifies a backup, and removes it again. It fails for the same reasons as the writer's work would. */
-    static void rehearse(BackupHost host, BackupDirectory directory, RateLimit rate) throws IOException {
+    static void probe(BackupHost host, BackupDirectory directory, RateLimit rate) throws IOException {
         directory.prepare();
         // On a shared volume, an attempt that cannot fit would take the last room from the member that writes.
         host.room().require(directory.path(), host.store().sizeInUse());
@@ -78,7 +78,7 @@ final class FullBackup {
         SharedStore store = host.store();
         try {
             return store.toleratingDamage(
-                    () -> DatabaseExport.writeBackup(store, host.founding().getAsLong(), part, writing));
+                    () -> DatabaseExport.writeBackup(store, host.bootstrapId().getAsLong(), part, writing));
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }

@@ -100,7 +100,7 @@ final class FullBackups {
         if (timeline == null) {
             fork.clear();
             surveyed = List.of();
-            rehearseAfterFailure(rate);
+            probeAfterFailure(rate);
             return;
         }
         archiveFailure = archive == null ? "" : archive.failure();
@@ -131,7 +131,7 @@ final class FullBackups {
     }
 
     /** A member that failed as the writer counts as failing until it has shown that it can write again. */
-    private void rehearseAfterFailure(RateLimit rate) {
+    private void probeAfterFailure(RateLimit rate) {
         setFailure(failure.isEmpty() ? archiveFailure : failure);
         archiveFailure = "";
         if (failure.isEmpty() || schedule.isPausing(host.nanos().nanos())) {
@@ -144,7 +144,7 @@ final class FullBackups {
             if (missingBytes(directory) > 0) {
                 deleteExpired(directory, survey);
             }
-            FullBackup.rehearse(host, directory, rate);
+            FullBackup.probe(host, directory, rate);
             schedule.succeeded();
             setFailure("");
             LOG.info("this member can write backups again");
@@ -190,7 +190,8 @@ final class FullBackups {
         if (!survey.recordConflicts(host, timeline, name -> local.mark(directory, name))) {
             return false;
         }
-        // With a bucket, restores read that, and the operator chooses there. The directories of other foundings on this
+        // With a bucket, restores read that, and the operator chooses there. The directories of other bootstraps on
+        // this
         // volume do not hold up retention, so they need no second choice on each member.
         BackupBranches.Siblings siblings = uploads == null ? directory::siblings : names -> List.of();
         fork.update(survey, timeline, name -> local.delete(directory.archive().resolve(name)), siblings);

@@ -44,7 +44,7 @@ final class LocalBackups {
     /** This member's branch at the last survey. */
     private volatile @Nullable Branch own;
 
-    /** @param directories returns the directory, which changes if the founding ID does */
+    /** @param directories returns the directory, which changes if the bootstrap ID does */
     LocalBackups(Supplier<BackupDirectory> directories, BackupHost host) {
         this.directories = directories;
         this.host = host;

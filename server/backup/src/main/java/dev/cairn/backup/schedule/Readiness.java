@@ -16,11 +16,11 @@ final class Readiness {
     /** The writer and the leader keep their level during a shorter failure, because a change may cost a full backup. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** After a longer failure, a member must be sound for this time before it takes the role from another one. */
+    /** After a longer failure, a member must be healthy for this time before it takes the role from another one. */
     private static final long PROBATION_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private enum State {
-        SOUND,
+        HEALTHY,
         FAILING,
         UNABLE,
         ON_PROBATION
@@ -28,23 +28,23 @@ final class Readiness {
 
     /** The state of one part of the work. */
     private static final class Part {
-        private State state = State.SOUND;
+        private State state = State.HEALTHY;
         private long sinceNanos;
 
         /** Returns whether the part lowers the level. */
         boolean update(boolean fails, boolean writes, boolean leads, long nowNanos) {
             long lasted = nowNanos - sinceNanos;
-            State next = fails ? afterFailure(lasted) : writes ? State.SOUND : afterSuccess(lasted);
+            State next = fails ? afterFailure(lasted) : writes ? State.HEALTHY : afterSuccess(lasted);
             if (next != state) {
                 state = next;
                 sinceNanos = nowNanos;
             }
-            return state == State.FAILING ? !writes && !leads : state != State.SOUND;
+            return state == State.FAILING ? !writes && !leads : state != State.HEALTHY;
         }
 
         private State afterFailure(long lastedNanos) {
             return switch (state) {
-                case SOUND -> State.FAILING;
+                case HEALTHY -> State.FAILING;
                 case FAILING -> lastedNanos < PATIENCE_NANOS ? State.FAILING : State.UNABLE;
                 case UNABLE, ON_PROBATION -> State.UNABLE;
             };
@@ -52,9 +52,9 @@ final class Readiness {
 
         private State afterSuccess(long lastedNanos) {
             return switch (state) {
-                case SOUND, FAILING -> State.SOUND;
+                case HEALTHY, FAILING -> State.HEALTHY;
                 case UNABLE -> State.ON_PROBATION;
-                case ON_PROBATION -> lastedNanos < PROBATION_NANOS ? State.ON_PROBATION : State.SOUND;
+                case ON_PROBATION -> lastedNanos < PROBATION_NANOS ? State.ON_PROBATION : State.HEALTHY;
             };
         }
     }

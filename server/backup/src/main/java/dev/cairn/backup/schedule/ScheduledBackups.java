@@ -87,7 +87,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         directories = new DirectoryChoice(
                 settings.directory(),
                 host.identity().clusterId(),
-                host.founding(),
+                host.bootstrapId(),
                 host.directoryId(),
                 host.link(),
                 nextNanos);
@@ -137,7 +137,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
      * Returns the link that a restore or an earlier start has left in the WAL directory; null if there is none. An
      * upgraded member without a link gets one to the directory of its old backups.
      *
-     * @param upgraded whether the member has stored data without a founding ID, as under an earlier release. Its
+     * @param upgraded whether the member has stored data without a bootstrap ID, as under an earlier release. Its
      *     backups are then in the directory that is named by the cluster ID alone.
      */
     public static @Nullable BackupLink openLink(Path log, long cluster, boolean upgraded) {
@@ -302,7 +302,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         }
         if (request.hasBackupHistory()) {
             role.learn(request.getBackupHistory());
-            status.setHistory(host.timelines().history(host.founding().getAsLong()));
+            status.setHistory(host.timelines().history(host.bootstrapId().getAsLong()));
         }
         return status.build();
     }

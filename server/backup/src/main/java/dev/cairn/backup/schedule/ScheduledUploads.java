@@ -136,7 +136,7 @@ final class ScheduledUploads implements AutoCloseable {
             boolean suspect = cannotUpload() || role.peerUploadFails();
             attempt(fullSchedule, suspect, () -> {
                 if (suspect) {
-                    uploads.rehearse();
+                    uploads.probe();
                 }
                 if (fullSchedule.isFailing()) {
                     // Perhaps only large objects fail.

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The file in which a member keeps its {@link Timelines}. Confined to one thread at a time.
  *
- * <p>A new founding must not inherit the timelines of the old one. So the file is in the WAL directory, and is removed
+ * <p>A new bootstrap must not inherit the timelines of the old one. So the file is in the WAL directory, and is removed
  * whenever the WAL is replaced. It also names the ID of the data directory, and is ignored after
  * {@code --force-new-cluster} has changed that ID.
  *

@@ -167,7 +167,7 @@ public final class Timelines {
     }
 
     /**
-     * Merges the timelines that a member of the same founding reports, up to the term {@code termMax}. The end of a
+     * Merges the timelines that a member of the same bootstrap reports, up to the term {@code termMax}. The end of a
      * known timeline can move forward, but its ID never changes.
      */
     void learn(BackupHistory history, long termMax) {
@@ -211,8 +211,8 @@ public final class Timelines {
     }
 
     /** What this member tells its peers. */
-    BackupHistory history(long founding) {
-        BackupHistory.Builder history = BackupHistory.newBuilder().setFounding(founding);
+    BackupHistory history(long bootstrapId) {
+        BackupHistory.Builder history = BackupHistory.newBuilder().setBootstrapId(bootstrapId);
         all().forEach(each -> history.addTimelinesBuilder()
                 .setTerm(each.term())
                 .setId(each.id())

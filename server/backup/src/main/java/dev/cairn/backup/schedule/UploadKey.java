@@ -54,7 +54,7 @@ final class UploadKey {
         return !bucket.encrypts() && (prefixEncrypted || peerEncrypts.getAsBoolean());
     }
 
-    /** Looks for encrypted backups in the bucket, including those of other foundings. Call it before any upload. */
+    /** Looks for encrypted backups in the bucket, including those of other bootstraps. Call it before any upload. */
     void inspect(BucketListing listing) throws IOException {
         if (bucket.encrypts()) {
             return;

@@ -83,8 +83,8 @@ final class Uploads {
     private final BucketGaps gaps;
     private final BucketRetention expiry;
 
-    /** An index serves one tenure, because another writer changes old objects too. */
-    private record Indexed(Object tenure, BucketIndex index) {}
+    /** An index serves one term as writer, because another writer changes old objects too. */
+    private record Indexed(Object writerTerm, BucketIndex index) {}
 
     private final AtomicReference<@Nullable Indexed> indexed = new AtomicReference<>();
 
@@ -101,7 +101,7 @@ final class Uploads {
     private @Nullable Full caughtUpFrom;
 
     /**
-     * The local full backups whose checksum is wrong. They are not uploaded, so that they cannot push a sound backup
+     * The local full backups whose checksum is wrong. They are not uploaded, so that they cannot push an intact backup
      * out of the bucket.
      */
     private final Set<Path> damaged = ConcurrentHashMap.newKeySet();
@@ -212,10 +212,10 @@ final class Uploads {
     private BucketIndex index() {
         Indexed current = indexed.updateAndGet(known -> {
             BackupDirectory directory = local.directory();
-            Object tenure = List.of(role.tenure(), directory.path());
-            return known != null && known.tenure().equals(tenure)
+            Object writerTerm = List.of(role.writerTerm(), directory.path());
+            return known != null && known.writerTerm().equals(writerTerm)
                     ? known
-                    : new Indexed(tenure, new BucketIndex(bucket, directory));
+                    : new Indexed(writerTerm, new BucketIndex(bucket, directory));
         });
         return Objects.requireNonNull(current).index();
     }
@@ -336,7 +336,7 @@ final class Uploads {
      * Checks that this member, which does not write, could upload. It stores a marker again that the bucket already
      * has.
      */
-    void rehearse() throws IOException {
+    void probe() throws IOException {
         Sides sides = compare(host.timelines().last());
         if (key.isMissing()) {
             return;
@@ -359,9 +359,9 @@ final class Uploads {
     }
 
     private @Nullable Full missingFull(Sides sides, Retention retention) throws IOException {
-        Catalog sound = sides.local().own().files().among(file -> !damaged.contains(file));
+        Catalog intact = sides.local().own().files().among(file -> !damaged.contains(file));
         List<Full> lacking = new ArrayList<>();
-        for (Full full : sound.fulls()) {
+        for (Full full : intact.fulls()) {
             if (!sides.omitted().includes(full)
                     && isLacking(sides, full.file(), full.file())
                     && !isContinued(sides, full)) {
@@ -558,7 +558,7 @@ final class Uploads {
         return gap == null ? new Gap(reached, revision, host.clock().instant()) : gap;
     }
 
-    /** Uploads a segment, and returns where its sound part ends. That part is usable even if the rest is damaged. */
+    /** Uploads a segment, and returns where its intact part ends. That part is usable even if the rest is damaged. */
     private Position copySegment(Sides sides, Segment segment, RateLimit rate) throws IOException {
         SegmentEnds.Checked checked = local.ends().check(segment);
         ArchiveException damage = checked.damage();

@@ -89,7 +89,7 @@ final class WriterRole {
     }
 
     /** A value that changes whenever this member begins or ceases to write a timeline. */
-    Object tenure() {
+    Object writerTerm() {
         return List.of(writing != null, writingSinceNanos);
     }
 
@@ -116,10 +116,10 @@ final class WriterRole {
         return chosen && writing == null;
     }
 
-    /** Merges the timelines that a peer reports, if the peer belongs to the same founding. */
+    /** Merges the timelines that a peer reports, if the peer belongs to the same bootstrap. */
     void learn(BackupHistory history) {
-        // A member that was left out of a restore still responds under the same ID and URL, but has the old founding.
-        if (history.getFounding() == host.founding().getAsLong()) {
+        // A member that was left out of a restore still responds under the same ID and URL, but has the old bootstrap.
+        if (history.getBootstrapId() == host.bootstrapId().getAsLong()) {
             timelines.learn(history, host.status().term());
         }
     }
@@ -172,9 +172,9 @@ final class WriterRole {
     }
 
     /**
-     * Asks the peers once more, when this member stops. Returns whether it has a <i>successor</i>: a sound member with
-     * its equipment and its entries that is not stopping. A member reports that it stops before it asks, so two members
-     * never rely on each other.
+     * Asks the peers once more, when this member stops. Returns whether it has a <i>successor</i>: a healthy member
+     * with its equipment and its entries that is not stopping. A member reports that it stops before it asks, so two
+     * members never rely on each other.
      *
      * @param index the last entry that this member may have acknowledged
      */
@@ -242,7 +242,7 @@ final class WriterRole {
 
     private CompletableFuture<List<MemberOverview>> ask() {
         ReportRequest request = ReportRequest.newBuilder()
-                .setBackupHistory(timelines.history(host.founding().getAsLong()))
+                .setBackupHistory(timelines.history(host.bootstrapId().getAsLong()))
                 .build();
         return host.reports().ask(request).toCompletableFuture();
     }

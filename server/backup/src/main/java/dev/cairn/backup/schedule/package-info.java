@@ -14,7 +14,7 @@
  *
  * <p><b>Failure.</b> When a directory is missing, full, hangs or is not writable, when a file fails its verification,
  * or when the store fails, the server logs it, sets {@code cairn_backup_failing} to 1 until the next success, and tries
- * again. It continues to serve. If the failure lasts, its {@code Readiness} drops, and a sound member takes over.
+ * again. It continues to serve. If the failure lasts, its {@code Readiness} drops, and a healthy member takes over.
  *
  * <p><b>Bounds.</b> One full backup and one run of the archive at a time; work that falls due meanwhile is skipped.
  * Compaction waits for both only as long as {@code HistoryHolder} allows. After that the full backup fails, or the

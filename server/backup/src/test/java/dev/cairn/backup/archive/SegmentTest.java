@@ -41,7 +41,7 @@ class SegmentTest {
     /** The length of the file after the header and after each group. */
     private final List<Long> ends = new ArrayList<>();
 
-    private byte[] sound = {};
+    private byte[] intact = {};
 
     @BeforeEach
     void write() throws IOException {
@@ -69,8 +69,8 @@ class SegmentTest {
             }
             writer.sync();
         }
-        sound = Files.readAllBytes(file());
-        assertThat(sound).hasSize(ends.get(ends.size() - 1).intValue());
+        intact = Files.readAllBytes(file());
+        assertThat(intact).hasSize(ends.get(ends.size() - 1).intValue());
     }
 
     private static RevisionTail.Row row(long main, long sub, byte[] value) {
@@ -114,7 +114,7 @@ class SegmentTest {
 
     @Test
     void shouldReadWhatWasWritten() throws IOException {
-        assertThat(read(sound)).isEqualTo(new Reading(groups, ""));
+        assertThat(read(intact)).isEqualTo(new Reading(groups, ""));
         assertThat(directory.segments())
                 .containsExactly(
                         new BackupDirectory.Segment(file(), 10, 0, 3, 2, HEADER.created(), null, Position.OPEN));
@@ -122,8 +122,8 @@ class SegmentTest {
 
     @Test
     void shouldReadEverythingBeforeATruncation() throws IOException {
-        for (int length = 0; length < sound.length; length++) {
-            Reading reading = read(Arrays.copyOf(sound, length));
+        for (int length = 0; length < intact.length; length++) {
+            Reading reading = read(Arrays.copyOf(intact, length));
             long cut = length;
             int whole = (int) ends.stream().filter(end -> end <= cut).count() - 1;
             assertThat(reading.groups())
@@ -138,8 +138,8 @@ class SegmentTest {
 
     @Test
     void shouldReadEverythingBeforeAFlippedBit() throws IOException {
-        for (int at = 0; at < sound.length; at++) {
-            byte[] flipped = sound.clone();
+        for (int at = 0; at < intact.length; at++) {
+            byte[] flipped = intact.clone();
             flipped[at] ^= (byte) (1 << random.nextInt(8));
             Reading reading = read(flipped);
             long position = at;
@@ -158,15 +158,15 @@ class SegmentTest {
             int first = ends.get(i).intValue();
             int second = ends.get(i + 1).intValue();
             int third = ends.get(i + 2).intValue();
-            ByteBuffer swapped = ByteBuffer.allocate(sound.length);
-            swapped.put(sound, 0, first).put(sound, second, third - second).put(sound, first, second - first);
-            swapped.put(sound, third, sound.length - third);
+            ByteBuffer swapped = ByteBuffer.allocate(intact.length);
+            swapped.put(intact, 0, first).put(intact, second, third - second).put(intact, first, second - first);
+            swapped.put(intact, third, intact.length - third);
             Reading reading = read(swapped.array());
             assertThat(reading.groups()).isEqualTo(groups.subList(0, i));
             assertThat(reading.flaw()).contains("offset " + first + ": group " + (i + 1) + ", expected " + i);
             // One group is missing.
-            ByteBuffer missing = ByteBuffer.allocate(sound.length - (second - first));
-            missing.put(sound, 0, first).put(sound, second, sound.length - second);
+            ByteBuffer missing = ByteBuffer.allocate(intact.length - (second - first));
+            missing.put(intact, 0, first).put(intact, second, intact.length - second);
             assertThat(read(missing.array()).groups()).isEqualTo(groups.subList(0, i));
         }
     }
@@ -181,7 +181,7 @@ class SegmentTest {
         for (Group hostile : List.of(early, backwards, behind, shrinking)) {
             ByteBuffer group = ArchiveFormat.encode(hostile, 0);
             ByteBuffer bytes = ByteBuffer.allocate(ArchiveFormat.HEADER_BYTES + group.remaining());
-            bytes.put(sound, 0, ArchiveFormat.HEADER_BYTES).put(group);
+            bytes.put(intact, 0, ArchiveFormat.HEADER_BYTES).put(group);
             Reading reading = read(bytes.array());
             assertThat(reading.groups()).as("%s", hostile).isEmpty();
             assertThat(reading.flaw()).as("%s", hostile).contains(": offset 64: ");
@@ -204,7 +204,7 @@ class SegmentTest {
         for (int i = 0; i < 2000; i++) {
             byte[] noise = new byte[random.nextInt(400)];
             random.nextBytes(noise);
-            byte[] bytes = Arrays.copyOf(sound, ArchiveFormat.HEADER_BYTES + noise.length);
+            byte[] bytes = Arrays.copyOf(intact, ArchiveFormat.HEADER_BYTES + noise.length);
             System.arraycopy(noise, 0, bytes, ArchiveFormat.HEADER_BYTES, noise.length);
             assertThat(read(bytes).groups()).as("seed %d round %d", seed, i).isEmpty();
         }

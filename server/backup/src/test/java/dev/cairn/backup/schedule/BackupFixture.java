@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackupFixture {
     static final long CLUSTER = 0xc1;
-    static final long FOUNDING = 0xf1;
+    static final long BOOTSTRAP_ID = 0xf1;
 
     final long seed = Seed.choose();
     final Random random = new Random(seed);
@@ -112,7 +112,7 @@ final class BackupFixture {
 
     BackupFixture(Path top) {
         this.top = top;
-        this.directory = BackupDirectory.of(top, CLUSTER, FOUNDING);
+        this.directory = BackupDirectory.of(top, CLUSTER, BOOTSTRAP_ID);
         for (MvccStore each : List.of(store, twin)) {
             each.setLeases(LeaseAttachments.forgetful(lease -> true));
         }

@@ -283,12 +283,12 @@ class BackupModelTest {
         return new Saved(model.cluster.copy(), tablesAt);
     }
 
-    /** Starts a copy of now or of an earlier moment, as it is or as a new founding. The original may end at once. */
+    /** Starts a copy of now or of an earlier moment, as it is or as a new bootstrap. The original may end at once. */
     private void cloneOf(Model original) throws IOException {
         Saved saved = original.saved == null || random.nextBoolean() ? save(original) : original.saved;
         TestCluster cluster = original.cluster.cloneOf(saved.copy());
         if (random.nextInt(3) == 0) {
-            cluster.refound(0x100L + models.size());
+            cluster.rebootstrap(0x100L + models.size());
         }
         Model clone = new Model(cluster, random.nextBoolean() ? original.directory : "clone" + models.size());
         saved.tablesAt().forEach((revision, moments) -> clone.tablesAt.put(revision, new ArrayList<>(moments)));

@@ -127,29 +127,29 @@ class CloneTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldNotLetARehearsalAbandonAClusterThatRuns(boolean inBucket) throws IOException {
+    void shouldNotLetARestoreDrillAbandonAClusterThatRuns(boolean inBucket) throws IOException {
         production.retention = 9;
         production.bucketRetention = 9;
         production.bucket = inBucket ? new MemoryBucket() : null;
         production.start(1, "all");
         production.write(MINUTE);
-        TestCluster rehearsal = production.cloneOf(production.copy());
-        rehearsal.refound(0xf2);
-        rehearsal.start(1, inBucket ? "rehearsal" : "all");
-        pass(MINUTE.multipliedBy(3), Set.of(production, rehearsal), production, rehearsal);
-        rehearsal.stop();
+        TestCluster drill = production.cloneOf(production.copy());
+        drill.rebootstrap(0xf2);
+        drill.start(1, inBucket ? "drill" : "all");
+        pass(MINUTE.multipliedBy(3), Set.of(production, drill), production, drill);
+        drill.stop();
         assertThat(production.leading().status().getFork())
-                .contains(rehearsal.directoryOf(1).name());
-        BranchChoice selection = rehearsal.open(rehearsal.source());
-        assertThat(selection.eldersThatWentOn(selection.branchOf(rehearsal.timeline())))
+                .contains(drill.directoryOf(1).name());
+        BranchChoice selection = drill.open(drill.source());
+        assertThat(selection.eldersThatWentOn(selection.branchOf(drill.timeline())))
                 .map(Branch::id)
                 .containsExactly(production.timeline());
         assertThat(selection.eldersThatWentOn(selection.branchOf(production.timeline())))
                 .isEmpty();
 
-        rehearsal.choose();
+        drill.choose();
         production.idle(MINUTE.multipliedBy(2));
-        assertListed(production, rehearsal);
+        assertListed(production, drill);
         assertThat(production.leading().status().getFork()).isNotEmpty();
 
         production.choose();
@@ -223,7 +223,7 @@ class CloneTest {
         production.idle(TestCluster.STEP);
         production.stop();
         TestCluster restored = production.cloneOf(production.copy());
-        restored.refound(0xf2);
+        restored.rebootstrap(0xf2);
         restored.start(1, "all");
         restored.write(MINUTE.multipliedBy(4));
         assertListed(production, restored);
@@ -279,7 +279,7 @@ class CloneTest {
         production.write(MINUTE);
         production.stop();
         TestCluster restored = production.cloneOf(production.copy());
-        restored.refound(0xf2);
+        restored.rebootstrap(0xf2);
         restored.start(1, "own");
         restored.write(MINUTE);
         assertThat(restored.leading().status().getFork()).startsWith("s3://");
@@ -312,16 +312,16 @@ class CloneTest {
     }
 
     @Test
-    void shouldFollowAClusterThatGetsItsFoundingIdLate() throws IOException {
-        production.founding = 0;
+    void shouldFollowAClusterThatGetsItsBootstrapIdLate() throws IOException {
+        production.bootstrapId = 0;
         production.start(1, "all");
         production.start(2, "all");
         production.write(MINUTE);
         long early = production.revision();
         production.elect(2);
         production.write(MINUTE);
-        for (long founding : List.of(7L, 6L)) {
-            production.founding = founding;
+        for (long bootstrapId : List.of(7L, 6L)) {
+            production.bootstrapId = bootstrapId;
             production.write(MINUTE.multipliedBy(3));
         }
         assertThat(Directories.list(top.resolve("all"))).hasSize(4);

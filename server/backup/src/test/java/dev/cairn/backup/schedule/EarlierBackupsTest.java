@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EarlierBackupsTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
     private static final String CLUSTER = BackupDirectory.hex(BackupFixture.CLUSTER);
-    private static final String FOUNDING = BackupLink.directoryOf(BackupFixture.CLUSTER, BackupFixture.FOUNDING);
+    private static final String DIRECTORY = BackupLink.directoryOf(BackupFixture.CLUSTER, BackupFixture.BOOTSTRAP_ID);
 
     @TempDir
     Path top;
@@ -79,10 +79,10 @@ class EarlierBackupsTest {
     @ValueSource(booleans = {true, false})
     void shouldContinueAfterAnUpgrade(boolean labelled) throws IOException {
         Instant then = production.fixture.now().plus(MINUTE);
-        runEarlierRelease(production, MINUTE.multipliedBy(2), labelled ? FOUNDING : CLUSTER);
+        runEarlierRelease(production, MINUTE.multipliedBy(2), labelled ? DIRECTORY : CLUSTER);
         production.link = labelled ? null : BackupLink.continues(CLUSTER);
         Path symbolic = Files.createSymbolicLink(
-                top.resolve("link"), top.resolve("all").resolve(labelled ? FOUNDING : CLUSTER));
+                top.resolve("link"), top.resolve("all").resolve(labelled ? DIRECTORY : CLUSTER));
         production.start(1, "all");
         production.write(MINUTE);
         assertThat(production.leading().status().getFork()).isEmpty();
@@ -104,15 +104,16 @@ class EarlierBackupsTest {
 
     @Test
     void shouldKeepTheBackupsOfAnEarlierReleaseFromACloneThatTriesTheUpgrade() throws IOException {
-        runEarlierRelease(production, MINUTE, FOUNDING);
+        runEarlierRelease(production, MINUTE, DIRECTORY);
         TestCluster staging = production.cloneOf(production.copy());
         staging.start(1, "all");
         staging.write(MINUTE);
-        runEarlierRelease(production, MINUTE.multipliedBy(2), FOUNDING);
+        runEarlierRelease(production, MINUTE.multipliedBy(2), DIRECTORY);
         staging.write(MINUTE.multipliedBy(20));
         assertThat(staging.leading().status().getFork()).isNotEmpty();
         assertRefused(2);
-        assertThat(production.restore(staging.source(), production.latest(), OptionalLong.of(BackupFixture.FOUNDING)))
+        assertThat(production.restore(
+                        staging.source(), production.latest(), OptionalLong.of(BackupFixture.BOOTSTRAP_ID)))
                 .isEqualTo(production.revision());
     }
 
@@ -138,9 +139,9 @@ class EarlierBackupsTest {
     @Test
     void shouldLetTheOperatorChooseBetweenTwoLinesInConflict() throws IOException {
         TestCluster copy = production.cloneOf(production.copy());
-        runEarlierRelease(production, MINUTE, FOUNDING);
-        runEarlierRelease(copy, MINUTE.multipliedBy(2), FOUNDING);
-        BackupDirectory.named(top.resolve("all"), FOUNDING)
+        runEarlierRelease(production, MINUTE, DIRECTORY);
+        runEarlierRelease(copy, MINUTE.multipliedBy(2), DIRECTORY);
+        BackupDirectory.named(top.resolve("all"), DIRECTORY)
                 .mark(new Marker.Conflict(production.timeline(), copy.timeline()).name());
         assertThatThrownBy(() -> restore(production, "all", production.latest()))
                 .hasMessageContainingAll("and of its copy", "--branch=" + BackupDirectory.hex(production.timeline()));
@@ -183,7 +184,7 @@ class EarlierBackupsTest {
         assertThat(ScheduledBackups.openLink(log, BackupFixture.CLUSTER, false)).isNull();
         assertThat(ScheduledBackups.openLink(log, BackupFixture.CLUSTER, true)).isEqualTo(upgraded);
         assertThat(ScheduledBackups.openLink(log, BackupFixture.CLUSTER, false)).isEqualTo(upgraded);
-        BackupLink restored = new BackupLink(BackupLink.Kind.RESTORED, FOUNDING, Instant.EPOCH, 7);
+        BackupLink restored = new BackupLink(BackupLink.Kind.RESTORED, DIRECTORY, Instant.EPOCH, 7);
         restored.store(log);
         assertThat(ScheduledBackups.openLink(log, BackupFixture.CLUSTER, true)).isEqualTo(restored);
     }

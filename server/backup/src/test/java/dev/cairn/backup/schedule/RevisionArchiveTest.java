@@ -486,11 +486,11 @@ class RevisionArchiveTest {
         }
         archive.close();
         Path file = fixture.directory.segments().get(0).file();
-        byte[] sound = Files.readAllBytes(file);
+        byte[] intact = Files.readAllBytes(file);
         BackupFixture.Content history = fixture.history();
         for (int i = 0; i < 300; i++) {
-            byte[] flipped = sound.clone();
-            flipped[fixture.random.nextInt(sound.length)] ^= (byte) (1 << fixture.random.nextInt(8));
+            byte[] flipped = intact.clone();
+            flipped[fixture.random.nextInt(intact.length)] ^= (byte) (1 << fixture.random.nextInt(8));
             Files.write(file, flipped);
             for (long revision = first; revision <= fixture.store.currentRevision(); revision += 3) {
                 long wanted = revision;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Goal: a writer that cannot write says why and serves on, a sound member takes over, and the role comes to rest. */
+/** Goal: a writer that cannot write says why and serves on, a healthy member takes over, and the role comes to rest. */
 @Timeout(120)
 class StandInTest {
     private final MemoryBucket bucket = new MemoryBucket();

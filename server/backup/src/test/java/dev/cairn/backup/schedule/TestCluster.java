@@ -66,7 +66,7 @@ final class TestCluster {
     final Map<Long, MvccStore> ownStores = new HashMap<>();
 
     // Settings for the members that are started from now on.
-    long founding = BackupFixture.FOUNDING;
+    long bootstrapId = BackupFixture.BOOTSTRAP_ID;
     Duration interval = Duration.ofMinutes(5);
     Duration uploadInterval = Duration.ofSeconds(30);
     long retention = 3;
@@ -108,7 +108,7 @@ final class TestCluster {
     record Copy(
             List<BackupFixture.Entry> log,
             Map<String, byte[]> files,
-            long founding,
+            long bootstrapId,
             long directoryIds,
             long revision) {}
 
@@ -125,7 +125,7 @@ final class TestCluster {
                 files.put(logs.relativize(file).toString(), Files.readAllBytes(file));
             }
         }
-        return new Copy(List.copyOf(fixture.log), files, founding, directoryIds, revision());
+        return new Copy(List.copyOf(fixture.log), files, bootstrapId, directoryIds, revision());
     }
 
     /** A cluster on the copy, with the settings and the time of this one. None of its members runs yet. */
@@ -140,7 +140,7 @@ final class TestCluster {
             Files.createDirectories(Objects.requireNonNull(path.getParent()));
             Files.write(path, file.getValue());
         }
-        clone.founding = copy.founding();
+        clone.bootstrapId = copy.bootstrapId();
         clone.directoryIds = copy.directoryIds();
         clone.interval = interval;
         clone.uploadInterval = uploadInterval;
@@ -152,10 +152,10 @@ final class TestCluster {
         return clone;
     }
 
-    /** Gives all data directories and the founding new IDs, as a restore and {@code --force-new-cluster} do. */
-    void refound(long id) {
+    /** Gives all data directories and the bootstrap new IDs, as a restore and {@code --force-new-cluster} do. */
+    void rebootstrap(long id) {
         stop();
-        founding = id;
+        bootstrapId = id;
         directoryIds = id << 8;
     }
 
@@ -183,7 +183,7 @@ final class TestCluster {
                 completion -> completion.complete(fixture.index),
                 this::reports,
                 timelines,
-                () -> founding,
+                () -> bootstrapId,
                 directoryIds + id,
                 link,
                 ignored -> volumeBytes - (volumeBytes == Long.MAX_VALUE ? 0 : bytesIn(path)),
@@ -211,7 +211,7 @@ final class TestCluster {
                 completion -> completion.complete(fixture.index),
                 request -> CompletableFuture.completedFuture(List.of()),
                 timelines,
-                () -> BackupFixture.FOUNDING,
+                () -> BackupFixture.BOOTSTRAP_ID,
                 member,
                 null,
                 directory -> Long.MAX_VALUE,
@@ -267,7 +267,7 @@ final class TestCluster {
     }
 
     BackupDirectory directoryOf(long id) {
-        return BackupDirectory.of(member(id).directory(), BackupFixture.CLUSTER, founding);
+        return BackupDirectory.of(member(id).directory(), BackupFixture.CLUSTER, bootstrapId);
     }
 
     void elect(long id) {

@@ -267,7 +267,7 @@ class UploadsTest {
         List<String> before = bucket.keys("");
         cluster.key = null;
         if (restored) {
-            cluster.refound(0xf2);
+            cluster.rebootstrap(0xf2);
         }
         TestCluster.Member member = cluster.start(1, "one");
         cluster.write(FULL_INTERVAL.multipliedBy(2));
@@ -389,8 +389,8 @@ class UploadsTest {
     }
 
     @Test
-    void shouldUseItsDirectoryIdWhileThereIsNoFoundingId() throws IOException {
-        cluster.founding = 0;
+    void shouldUseItsDirectoryIdWhileThereIsNoBootstrapId() throws IOException {
+        cluster.bootstrapId = 0;
         cluster.start(1, "all");
         cluster.write(Duration.ofSeconds(20));
         assertThat(bucket.objects).isEmpty();

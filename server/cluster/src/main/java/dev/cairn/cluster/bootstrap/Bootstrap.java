@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides how the member starts, as in etcd. With a log it restarts, and the cluster flags have no effect. Without a
- * log it founds the cluster that the flags describe, or joins it if it already runs ({@link InitialMembership}). A
+ * log it bootstraps the cluster that the flags describe, or joins it if it already runs ({@link InitialMembership}). A
  * member that a repair has replaced joins under the ID in its {@link RepairRecord}. With {@code --auto-join}, that
- * record also decides whether a member without a log founds or joins. {@link Recovery} creates or
+ * record also decides whether a member without a log bootstraps or joins. {@link Recovery} creates or
  * recovers the log and the store.
  */
 public final class Bootstrap {
@@ -125,7 +125,7 @@ public final class Bootstrap {
             if (repair.step() == RepairRecord.Step.JOINING) {
                 result = rejoin(directory, recovery, repairFiles, repair);
             } else if (repair.step() == RepairRecord.Step.FOUNDING) {
-                result = found(config, directory, recovery, repairFiles, repair);
+                result = bootstrap(config, directory, recovery, repairFiles, repair);
             } else if (directory.hasLog()) {
                 result = restart(config, directory, recovery, repair, services);
             } else {
@@ -145,7 +145,7 @@ public final class Bootstrap {
         }
     }
 
-    /** Starts without a log: founds a cluster, or joins one. */
+    /** Starts without a log: bootstraps a cluster, or joins one. */
     private static Result begin(
             ServerConfig config, DataDirectory directory, Recovery recovery, BootstrapServices services)
             throws IOException, StartException, InterruptedException {
@@ -153,12 +153,13 @@ public final class Bootstrap {
         if (config.autoJoin()) {
             throw new EmptiedDirectoryException(List.of());
         }
-        InitialMembership founders = new InitialMembership(config, services);
-        boolean founds = config.foundsCluster();
-        InitialMembership.Membership membership = founds ? founders.found() : founders.join(REQUEST_LIMIT);
+        InitialMembership initialMembers = new InitialMembership(config, services);
+        boolean bootstraps = config.bootstrapsCluster();
+        InitialMembership.Membership membership =
+                bootstraps ? initialMembers.bootstrap() : initialMembers.join(REQUEST_LIMIT);
         MemberIdentity identity = membership.identity();
         logStart("starting local member", identity);
-        return founds
+        return bootstraps
                 ? new Result(recovery.create(identity, membership.members()), directory, List.of())
                 : new Result(recovery.create(identity, List.of()), directory, membership.members());
     }
@@ -173,8 +174,8 @@ public final class Bootstrap {
         }
     }
 
-    /** Founds the cluster on which the empty members have agreed. The cluster flags have no effect. */
-    private static Result found(
+    /** Bootstraps the cluster on which the empty members have agreed. The cluster flags have no effect. */
+    private static Result bootstrap(
             ServerConfig config, DataDirectory directory, Recovery recovery, RepairFiles files, RepairRecord plan)
             throws IOException, StartException {
         boolean hasLog = directory.hasLog();
@@ -183,7 +184,7 @@ public final class Bootstrap {
         }
         RecoveredState state = hasLog ? recovery.restart() : recovery.create(plan.identity(), plan.members());
         finishStep(state, files, plan);
-        logStart("join: founding the cluster", plan.identity());
+        logStart("join: bootstrapping the cluster", plan.identity());
         return new Result(state, directory, List.of());
     }
 

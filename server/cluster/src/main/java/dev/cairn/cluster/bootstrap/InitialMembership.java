@@ -41,10 +41,10 @@ final class InitialMembership {
     private static final Logger LOG = LoggerFactory.getLogger(InitialMembership.class);
 
     /** Short, because the other members may not run yet. */
-    private static final Duration FOUNDING_LIMIT = Duration.ofSeconds(1);
+    private static final Duration BOOTSTRAP_LIMIT = Duration.ofSeconds(1);
 
     /** With little CPU, the first request of a JVM can use up the short limit although the peer responds at once. */
-    private static final Duration SECOND_FOUNDING_LIMIT = Duration.ofSeconds(4);
+    private static final Duration SECOND_BOOTSTRAP_LIMIT = Duration.ofSeconds(4);
 
     private static final Duration JOINING_LIMIT = Duration.ofSeconds(10);
     private static final String OLDEST_CLUSTER = "3.0.0";
@@ -52,7 +52,7 @@ final class InitialMembership {
     /**
      * A cluster and the identity of this member in it.
      *
-     * @param members founding members in the order of their IDs; members of a running cluster as it reported them
+     * @param members initial members in the order of their IDs; members of a running cluster as it reported them
      */
     record Membership(MemberIdentity identity, List<Member> members) {}
 
@@ -66,8 +66,8 @@ final class InitialMembership {
         this.peers = services.peers();
     }
 
-    /** The cluster to found. */
-    Membership found() throws StartException, InterruptedException {
+    /** The cluster to bootstrap. */
+    Membership bootstrap() throws StartException, InterruptedException {
         Map<String, List<EtcdUrl>> named = configured();
         List<EtcdUrl> local = named.get(config.name());
         if (local == null) {
@@ -100,16 +100,17 @@ final class InitialMembership {
     }
 
     /**
-     * Refuses to found a cluster with a member that already serves another one. etcd would found it, and its new
-     * members would serve an empty store as soon as they are a quorum.
+     * Refuses to bootstrap a cluster with a member that already serves another one. etcd would bootstrap it, and its
+     * new members would serve an empty store as soon as they are a quorum.
      */
     private static void refuseSecondCluster(PeerQueries.RemoteCluster running, List<String> listed)
             throws StartException {
         for (Member member : running.members()) {
             if (member.published() && member.hasAnyOf(listed)) {
-                throw new StartException("refusing to found a second cluster: " + member.name() + " ("
+                throw new StartException("refusing to bootstrap a second cluster: " + member.name() + " ("
                         + String.join(",", member.peerUrls()) + ") of --initial-cluster is a member of cluster "
-                        + MemberIdentity.hex(running.clusterId()) + ", which runs and was founded with other flags. To"
+                        + MemberIdentity.hex(running.clusterId())
+                        + ", which runs and was bootstrapped with other flags. To"
                         + " join it, start with --auto-join, or run etcdctl member add and start with"
                         + " --initial-cluster-state=existing. To replace it, stop its members first");
             }
@@ -124,7 +125,7 @@ final class InitialMembership {
         return config.discovery().isPresent() || config.discoveryUrl().isPresent();
     }
 
-    /** The founding members that are registered at the discovery service, including this one. */
+    /** The initial members that are registered at the discovery service, including this one. */
     private List<Member> discovered(long self, Map<String, List<EtcdUrl>> local)
             throws StartException, InterruptedException {
         Optional<DiscoverySettings> service = config.discovery();
@@ -146,9 +147,9 @@ final class InitialMembership {
         }
         List<Member> members = BootstrapMembers.of("discovery", found, token());
         if (members.stream().noneMatch(member -> member.id() == self)) {
-            // Founding members with the same name were merged into one.
+            // Initial members with the same name were merged into one.
             throw new StartException("discovery cluster " + InitialCluster.text(found)
-                    + " does not contain this member; every founding member needs a unique --name");
+                    + " does not contain this member; every initial member needs a unique --name");
         }
         return members;
     }
@@ -270,9 +271,9 @@ final class InitialMembership {
     /** The cluster that the other members already run; null if none of them responds. */
     private PeerQueries.@Nullable RemoteCluster running(List<Member> members) throws InterruptedException {
         long begunNanos = System.nanoTime();
-        PeerQueries.RemoteCluster running = running(members, FOUNDING_LIMIT);
-        boolean timedOut = running == null && System.nanoTime() - begunNanos >= FOUNDING_LIMIT.toNanos();
-        return timedOut ? running(members, SECOND_FOUNDING_LIMIT) : running;
+        PeerQueries.RemoteCluster running = running(members, BOOTSTRAP_LIMIT);
+        boolean timedOut = running == null && System.nanoTime() - begunNanos >= BOOTSTRAP_LIMIT.toNanos();
+        return timedOut ? running(members, SECOND_BOOTSTRAP_LIMIT) : running;
     }
 
     private PeerQueries.@Nullable RemoteCluster running(List<Member> members, Duration limit)
@@ -284,7 +285,7 @@ final class InitialMembership {
         }
     }
 
-    /** Whether the cluster serves, and does not wait for this founding member: its ID has started or is gone. */
+    /** Whether the cluster serves, and does not wait for this initial member: its ID has started or is gone. */
     private static boolean hasStartedWithout(PeerQueries.RemoteCluster cluster, Member self) {
         return cluster.members().stream().anyMatch(Member::published)
                 && cluster.members().stream().noneMatch(member -> member.id() == self.id() && !member.published());

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * etcd's discovery protocol, which is the same for v2 and v3. The operator puts the size of the cluster into a
- * {@link DiscoveryKeys}. Each founding member registers, and waits until that many have done so. Later members are
+ * {@link DiscoveryKeys}. Each initial member registers, and waits until that many have done so. Later members are
  * refused.
  *
  * <p>If the service does not respond, the step is repeated without limit, after a pause that doubles up to 256 s,
@@ -48,24 +48,24 @@ final class Discovery {
 
     /** Waits until enough members have registered, and returns them. */
     RegisteredMembers awaitOthers(RegisteredMembers known) throws DiscoveryFailure, InterruptedException {
-        RegisteredMembers founders = known;
-        while (!founders.isComplete() && !registry.watch(founders)) {
+        RegisteredMembers initialMembers = known;
+        while (!initialMembers.isComplete() && !registry.watch(initialMembers)) {
             pause(Step.WATCH);
             // The current state includes the events that the watch has missed.
-            founders = read();
+            initialMembers = read();
         }
-        return founders;
+        return initialMembers;
     }
 
     private RegisteredMembers read() throws DiscoveryFailure, InterruptedException {
         while (true) {
             Optional<String> size = registry.size();
             if (size.isPresent()) {
-                RegisteredMembers founders = new RegisteredMembers(parseSize(size.get()));
-                if (registry.list(founders)) {
+                RegisteredMembers initialMembers = new RegisteredMembers(parseSize(size.get()));
+                if (registry.list(initialMembers)) {
                     failures = 0;
-                    founders.requireRoomFor(memberId);
-                    return founders;
+                    initialMembers.requireRoomFor(memberId);
+                    return initialMembers;
                 }
             }
             pause(Step.READ);

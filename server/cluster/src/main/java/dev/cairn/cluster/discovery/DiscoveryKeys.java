@@ -14,13 +14,13 @@ interface DiscoveryKeys {
     Optional<String> size() throws DiscoveryFailure, InterruptedException;
 
     /** Adds all registered members, and returns whether the service has responded. */
-    boolean list(RegisteredMembers founders) throws DiscoveryFailure, InterruptedException;
+    boolean list(RegisteredMembers initialMembers) throws DiscoveryFailure, InterruptedException;
 
     /** Writes the key of this member, and returns whether the service has responded. */
     boolean register(String urls) throws DiscoveryFailure, InterruptedException;
 
-    /** Adds members as they register. Returns false if the watch has ended before the founders were complete. */
-    boolean watch(RegisteredMembers founders) throws DiscoveryFailure, InterruptedException;
+    /** Adds members as they register. Returns false if the watch has ended before the initial members were complete. */
+    boolean watch(RegisteredMembers initialMembers) throws DiscoveryFailure, InterruptedException;
 
     /** Logs that a step will be repeated after the pause. */
     void logRetry(Step step, Duration pause);

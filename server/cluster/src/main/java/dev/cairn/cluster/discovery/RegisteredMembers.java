@@ -17,7 +17,7 @@ final class RegisteredMembers {
      * @param urls the member as {@code name=url} pairs
      * @param created the revision, or the v2 index, at which the key was created
      */
-    record Founder(String key, String urls, long created) {
+    record InitialMember(String key, String urls, long created) {
         boolean hasId(long memberId) {
             return key.endsWith("/" + MemberIdentity.hex(memberId));
         }
@@ -28,10 +28,10 @@ final class RegisteredMembers {
     }
 
     private final long size;
-    private final List<Founder> registered = new ArrayList<>();
+    private final List<InitialMember> registered = new ArrayList<>();
     private long revision;
 
-    /** @param size the number of founding members that the operator has configured */
+    /** @param size the number of initial members that the operator has configured */
     RegisteredMembers(long size) {
         this.size = size;
     }
@@ -49,16 +49,16 @@ final class RegisteredMembers {
         revision = newRevision;
     }
 
-    void add(Founder founder) {
-        registered.add(founder);
-        registered.sort(Comparator.comparingLong(Founder::created));
+    void add(InitialMember initialMember) {
+        registered.add(initialMember);
+        registered.sort(Comparator.comparingLong(InitialMember::created));
     }
 
     boolean hasKey(String key) {
-        return registered.stream().anyMatch(founder -> founder.key().equals(key));
+        return registered.stream().anyMatch(initialMember -> initialMember.key().equals(key));
     }
 
-    List<Founder> registered() {
+    List<InitialMember> registered() {
         return List.copyOf(registered);
     }
 
@@ -68,13 +68,13 @@ final class RegisteredMembers {
 
     /** Refuses a member if enough others have registered before it. */
     void requireRoomFor(long memberId) throws DiscoveryFailure {
-        if (isComplete() && registered.stream().limit(size).noneMatch(founder -> founder.hasId(memberId))) {
+        if (isComplete() && registered.stream().limit(size).noneMatch(initialMember -> initialMember.hasId(memberId))) {
             throw new DiscoveryFailure(DiscoveryFailure.Reason.FULL);
         }
     }
 
     /** The members that count, in the notation of {@code --initial-cluster}. */
     String initialCluster() {
-        return registered.stream().limit(size).map(Founder::urls).collect(Collectors.joining(","));
+        return registered.stream().limit(size).map(InitialMember::urls).collect(Collectors.joining(","));
     }
 }

@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the founding members through the SRV records of a domain: {@code _etcd-server-ssl._tcp} for members with TLS,
+ * Finds the initial members through the SRV records of a domain: {@code _etcd-server-ssl._tcp} for members with TLS,
  * {@code _etcd-server._tcp} for members without. A record that resolves to an address which this member advertises is
  * this member. The others get numbers as names, because their names are unknown.
  */
 public final class SrvDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(SrvDiscovery.class);
 
-    /** The records name no founding member, or not this one. */
+    /** The records name no initial member, or not this one. */
     public static final class NobodyFound extends Exception {
         public NobodyFound(String message) {
             super(message);
@@ -50,7 +50,7 @@ public final class SrvDiscovery {
     }
 
     /**
-     * The founding members as {@code name=url} pairs; empty if there are records but none is usable.
+     * The initial members as {@code name=url} pairs; empty if there are records but none is usable.
      *
      * @throws NobodyFound when no service has records that can be resolved; the message is etcd's
      */

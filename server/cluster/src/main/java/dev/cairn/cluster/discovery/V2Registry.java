@@ -1,7 +1,7 @@
 package dev.cairn.cluster.discovery;
 
 import dev.cairn.cluster.discovery.DiscoveryFailure.Reason;
-import dev.cairn.cluster.discovery.RegisteredMembers.Founder;
+import dev.cairn.cluster.discovery.RegisteredMembers.InitialMember;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.DiscoveryUrl;
 import dev.cairn.config.InitialCluster;
@@ -19,7 +19,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 /**
  * The registry of v2 discovery: a directory of the v2 API, in the format of etcd up to 3.4.
  * <pre>
- * DIRECTORY/_config/size   the number of founding members; put by the operator
+ * DIRECTORY/_config/size   the number of initial members; put by the operator
  * DIRECTORY/MEMBER-ID      name=url,... of one member; created by that member
  * </pre>
  *
@@ -46,7 +46,7 @@ public final class V2Registry implements DiscoveryKeys {
      * Registers a member and waits for the others.
      *
      * @param urls the member as {@code name=url} pairs
-     * @return all founding members as {@code name=url} pairs, in the order of registration
+     * @return all initial members as {@code name=url} pairs, in the order of registration
      * @throws DiscoveryFailure when the directory has no valid configuration, or its cluster is full
      */
     public static String join(DiscoveryUrl settings, long memberId, String urls)
@@ -60,20 +60,20 @@ public final class V2Registry implements DiscoveryKeys {
         }
         Discovery discovery = new Discovery(registry, memberId);
         RegisteredMembers known = discovery.register(urls);
-        known.registered().forEach(registry::logFounder);
-        RegisteredMembers founders = discovery.awaitOthers(known);
+        known.registered().forEach(registry::logInitialMember);
+        RegisteredMembers initialMembers = discovery.awaitOthers(known);
         // The reads of v2 are not linearizable, so the last one may have lacked this member.
-        founders.requireRoomFor(memberId);
+        initialMembers.requireRoomFor(memberId);
         registry.line(LOG.atInfo(), "found all needed peers from discovery server")
-                .addKeyValue("found-peers", founders.registered().size())
+                .addKeyValue("found-peers", initialMembers.registered().size())
                 .log();
-        requireUniqueNames(founders);
-        return founders.initialCluster();
+        requireUniqueNames(initialMembers);
+        return initialMembers.initialCluster();
     }
 
-    private static void requireUniqueNames(RegisteredMembers founders) throws DiscoveryFailure {
+    private static void requireUniqueNames(RegisteredMembers initialMembers) throws DiscoveryFailure {
         try {
-            if (InitialCluster.parse(founders.initialCluster()).size() != founders.size()) {
+            if (InitialCluster.parse(initialMembers.initialCluster()).size() != initialMembers.size()) {
                 throw new DiscoveryFailure(Reason.DUPLICATE_NAME);
             }
         } catch (ConfigException e) {
@@ -95,7 +95,7 @@ public final class V2Registry implements DiscoveryKeys {
     }
 
     @Override
-    public boolean list(RegisteredMembers founders) throws DiscoveryFailure {
+    public boolean list(RegisteredMembers initialMembers) throws DiscoveryFailure {
         V2Keys.Response response = get("");
         if (response == null) {
             return false;
@@ -105,8 +105,8 @@ public final class V2Registry implements DiscoveryKeys {
         }
         response.children().stream()
                 .filter(node -> !node.key().endsWith(CONFIG))
-                .forEach(node -> founders.add(founder(node)));
-        founders.advanceTo(response.index());
+                .forEach(node -> initialMembers.add(initialMember(node)));
+        initialMembers.advanceTo(response.index());
         return true;
     }
 
@@ -145,22 +145,22 @@ public final class V2Registry implements DiscoveryKeys {
     }
 
     @Override
-    public boolean watch(RegisteredMembers founders) throws DiscoveryFailure {
-        while (!founders.isComplete()) {
-            int found = founders.registered().size();
+    public boolean watch(RegisteredMembers initialMembers) throws DiscoveryFailure {
+        while (!initialMembers.isComplete()) {
+            int found = initialMembers.registered().size();
             line(LOG.atInfo(), "found peers from discovery server; waiting for more")
                     .addKeyValue("found-peers", found)
-                    .addKeyValue("needed-peers", founders.size() - found)
+                    .addKeyValue("needed-peers", initialMembers.size() - found)
                     .log();
-            V2Keys.Node node = changeAt(founders.revision() + 1);
+            V2Keys.Node node = changeAt(initialMembers.revision() + 1);
             if (node == null) {
                 return false;
             }
-            founders.advanceTo(Math.max(founders.revision() + 1, node.modifiedIndex()));
-            Founder founder = founder(node);
-            if (!node.key().contains(CONFIG) && founder.hasName() && !founders.hasKey(node.key())) {
-                founders.add(founder);
-                logFounder(founder);
+            initialMembers.advanceTo(Math.max(initialMembers.revision() + 1, node.modifiedIndex()));
+            InitialMember initialMember = initialMember(node);
+            if (!node.key().contains(CONFIG) && initialMember.hasName() && !initialMembers.hasKey(node.key())) {
+                initialMembers.add(initialMember);
+                logInitialMember(initialMember);
             }
         }
         return true;
@@ -176,8 +176,8 @@ public final class V2Registry implements DiscoveryKeys {
         }
     }
 
-    private static Founder founder(V2Keys.Node node) {
-        return new Founder(node.key(), node.value(), node.createdIndex());
+    private static InitialMember initialMember(V2Keys.Node node) {
+        return new InitialMember(node.key(), node.value(), node.createdIndex());
     }
 
     private static DiscoveryFailure refusal(V2Keys.Response response) {
@@ -197,9 +197,9 @@ public final class V2Registry implements DiscoveryKeys {
                 .log();
     }
 
-    private void logFounder(Founder founder) {
-        String id = founder.key().substring(founder.key().lastIndexOf('/') + 1);
-        boolean self = founder.hasId(memberId);
+    private void logInitialMember(InitialMember initialMember) {
+        String id = initialMember.key().substring(initialMember.key().lastIndexOf('/') + 1);
+        boolean self = initialMember.hasId(memberId);
         line(LOG.atInfo(), self ? "found self from discovery server" : "found peer from discovery server")
                 .addKeyValue(self ? "self" : "peer", id)
                 .log();

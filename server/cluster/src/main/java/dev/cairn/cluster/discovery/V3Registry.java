@@ -1,7 +1,7 @@
 package dev.cairn.cluster.discovery;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.cluster.discovery.RegisteredMembers.Founder;
+import dev.cairn.cluster.discovery.RegisteredMembers.InitialMember;
 import dev.cairn.config.DiscoverySettings;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.member.membership.MemberIdentity;
@@ -19,7 +19,7 @@ import org.slf4j.spi.LoggingEventBuilder;
 /**
  * The registry of v3 discovery: the keys of a token, in etcd's format.
  * <pre>
- * /_etcd/registry/TOKEN/_config/size        the number of founding members; put by the operator
+ * /_etcd/registry/TOKEN/_config/size        the number of initial members; put by the operator
  * /_etcd/registry/TOKEN/members/MEMBER-ID   name=url,... of one member; put by that member
  * </pre>
  *
@@ -49,7 +49,7 @@ public final class V3Registry implements DiscoveryKeys {
      * Registers a member and waits for the others.
      *
      * @param urls the member as {@code name=url} pairs
-     * @return all founding members as {@code name=url} pairs, in the order of registration
+     * @return all initial members as {@code name=url} pairs, in the order of registration
      * @throws DiscoveryFailure when the token has no valid configuration, or its cluster is full
      */
     public static String join(DiscoverySettings settings, EventLoops loops, long memberId, String urls)
@@ -86,11 +86,11 @@ public final class V3Registry implements DiscoveryKeys {
     }
 
     @Override
-    public boolean list(RegisteredMembers founders) throws InterruptedException {
+    public boolean list(RegisteredMembers initialMembers) throws InterruptedException {
         try {
             RangeResponse response = service.get(range(membersPrefix, membersEnd));
-            response.getKvsList().forEach(pair -> add(founders, pair));
-            founders.advanceTo(response.getHeader().getRevision());
+            response.getKvsList().forEach(pair -> add(initialMembers, pair));
+            initialMembers.advanceTo(response.getHeader().getRevision());
             return true;
         } catch (DiscoveryFailure e) {
             logFailure("failed to get cluster members from discovery service", "membersKeyPrefix", membersPrefix, e);
@@ -114,34 +114,36 @@ public final class V3Registry implements DiscoveryKeys {
     }
 
     @Override
-    public boolean watch(RegisteredMembers founders) throws InterruptedException {
-        logProgress("waiting for peers from discovery service", founders);
+    public boolean watch(RegisteredMembers initialMembers) throws InterruptedException {
+        logProgress("waiting for peers from discovery service", initialMembers);
         try {
-            service.watch(ByteString.copyFromUtf8(membersPrefix), membersEnd, founders.revision() + 1, response -> {
-                response.getEventsList().forEach(event -> add(founders, event.getKv()));
-                return !founders.isComplete();
-            });
+            service.watch(
+                    ByteString.copyFromUtf8(membersPrefix), membersEnd, initialMembers.revision() + 1, response -> {
+                        response.getEventsList().forEach(event -> add(initialMembers, event.getKv()));
+                        return !initialMembers.isComplete();
+                    });
         } catch (DiscoveryFailure e) {
             line(settings, LOG.atWarn(), "failed to watch the discovery service")
                     .addKeyValue("error", e.getMessage())
                     .log();
             return false;
         }
-        logProgress("found all needed peers from discovery service", founders);
+        logProgress("found all needed peers from discovery service", initialMembers);
         return true;
     }
 
-    /** Adds a founding member. Invalid and duplicate entries are logged and skipped. */
-    private void add(RegisteredMembers founders, KeyValue pair) {
+    /** Adds an initial member. Invalid and duplicate entries are logged and skipped. */
+    private void add(RegisteredMembers initialMembers, KeyValue pair) {
         String key = pair.getKey().toStringUtf8().strip();
-        Founder founder = new Founder(key, pair.getValue().toStringUtf8().strip(), pair.getCreateRevision());
-        if (!founder.hasName()) {
-            logMember(LOG.atWarn(), "invalid peer info returned from discovery service", key, founder.urls());
-        } else if (founders.hasKey(key)) {
-            logMember(LOG.atWarn(), "found duplicate peer from discovery service", key, founder.urls());
+        InitialMember initialMember =
+                new InitialMember(key, pair.getValue().toStringUtf8().strip(), pair.getCreateRevision());
+        if (!initialMember.hasName()) {
+            logMember(LOG.atWarn(), "invalid peer info returned from discovery service", key, initialMember.urls());
+        } else if (initialMembers.hasKey(key)) {
+            logMember(LOG.atWarn(), "found duplicate peer from discovery service", key, initialMember.urls());
         } else {
-            logMember(LOG.atInfo(), "found peer from discovery service", key, founder.urls());
-            founders.add(founder);
+            logMember(LOG.atInfo(), "found peer from discovery service", key, initialMember.urls());
+            initialMembers.add(initialMember);
         }
     }
 
@@ -179,10 +181,10 @@ public final class V3Registry implements DiscoveryKeys {
                 .log();
     }
 
-    private void logProgress(String message, RegisteredMembers founders) {
+    private void logProgress(String message, RegisteredMembers initialMembers) {
         line(settings, LOG.atInfo(), message)
-                .addKeyValue("clusterSize", founders.size())
-                .addKeyValue("found-peers", founders.registered().size())
+                .addKeyValue("clusterSize", initialMembers.size())
+                .addKeyValue("found-peers", initialMembers.registered().size())
                 .log();
     }
 

@@ -61,15 +61,15 @@ public final class PeerPort {
                 .log();
         PeerPort port = new PeerPort(HttpListeners.on(loops.forPeers(), config.socketReusePort()));
         // Without a data directory this member does not know any cluster.
-        boolean founding = config.foundsCluster() && !Files.isDirectory(config.memberDir());
+        boolean bootstrapId = config.bootstrapsCluster() && !Files.isDirectory(config.memberDir());
         CertificateAddress addresses =
                 tls == null || config.peerSkipClientSanVerification() ? null : new CertificateAddress(loops.names());
         HttpHandler pages =
                 SiteGuard.forOperation(config, request -> content.get().handle(request));
         try {
             for (EtcdUrl url : config.listenPeerUrls()) {
-                port.addresses.add(
-                        port.listeners.bindForPeers(url, pages, BODY_BYTES_MAX, tls, addresses, raft::get, founding));
+                port.addresses.add(port.listeners.bindForPeers(
+                        url, pages, BODY_BYTES_MAX, tls, addresses, raft::get, bootstrapId));
             }
             return port;
         } catch (IOException e) {

@@ -62,7 +62,7 @@ public final class PeerQueries {
      */
     public RemoteCluster cluster(List<String> urls, Duration limit, boolean quietly)
             throws IOException, InterruptedException {
-        // In parallel: founding members that start together do not respond before they know their identity, so
+        // In parallel: initial members that start together do not respond before they know their identity, so
         // sequential requests would make them wait for each other.
         List<CompletableFuture<PeerClient.Reply>> asked =
                 urls.stream().map(url -> client.get(url, MEMBERS, limit)).toList();

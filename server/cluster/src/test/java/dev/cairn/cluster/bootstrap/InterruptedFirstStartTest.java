@@ -16,7 +16,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.storage.check.Findings;
 import dev.cairn.storage.check.MemberCheck;
-import dev.cairn.storage.directory.FoundingLog;
+import dev.cairn.storage.directory.BootstrapLog;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.recovery.DiskStorage;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -54,29 +54,29 @@ class InterruptedFirstStartTest {
     }
 
     @Test
-    void shouldFoundAClusterOnAStoreThatWasNeverUsed() throws Exception {
+    void shouldBootstrapAClusterOnAStoreThatWasNeverUsed() throws Exception {
         openStore().close();
         assertThat(startAndStop().memberId()).isEqualTo(0x8e9e05c52164694dL);
     }
 
     @Test
     void shouldRefuseAUsedStoreWithoutALog() {
-        storeWithFounder(1);
+        storeWithInitialMember(1);
         assertThatThrownBy(this::startAndStop).hasMessageContaining("but no write-ahead log");
     }
 
     @Test
     void shouldStartAJoinerThatHasNotAppliedItsOwnAddition() throws Exception {
-        storeWithFounder(1);
-        logWithFounder(1);
+        storeWithInitialMember(1);
+        logWithInitialMember(1);
         assertThat(startAndStop()).isEqualTo(JOINER);
         assertThat(problemsOfCheck()).isEmpty();
     }
 
     @Test
     void shouldRefuseTheLogOfAnotherCluster() throws Exception {
-        storeWithFounder(1);
-        logWithFounder(3);
+        storeWithInitialMember(1);
+        logWithInitialMember(3);
         assertThatThrownBy(this::startAndStop).hasMessageContaining("log and store are from different members");
         assertThat(problemsOfCheck()).singleElement().asString().contains("which is not in the store");
     }
@@ -100,27 +100,27 @@ class InterruptedFirstStartTest {
         return problems;
     }
 
-    private static Member founder(long id) {
-        return new Member(id, List.of("http://127.0.0.1:1"), false, "founder", List.of());
+    private static Member initialMember(long id) {
+        return new Member(id, List.of("http://127.0.0.1:1"), false, "initial member", List.of());
     }
 
     private MvccStore openStore() {
         return MvccStore.open(disk.store(config.memberDir().resolve("lmdb")));
     }
 
-    private void storeWithFounder(long id) {
+    private void storeWithInitialMember(long id) {
         try (MvccStore store = openStore()) {
-            new Cluster(JOINER, store).add(founder(id));
-            store.applied(1, FoundingLog.TERM);
+            new Cluster(JOINER, store).add(initialMember(id));
+            store.applied(1, BootstrapLog.TERM);
         }
     }
 
-    private void logWithFounder(long id) throws Exception {
+    private void logWithInitialMember(long id) throws Exception {
         WalWriter.create(
                         config.walDir(),
                         new WalMetadata(JOINER.memberId(), JOINER.clusterId()),
-                        FoundingLog.entries(List.of(founder(id))),
-                        new HardState(FoundingLog.TERM, 0, 1),
+                        BootstrapLog.entries(List.of(initialMember(id))),
+                        new HardState(BootstrapLog.TERM, 0, 1),
                         disk.log(Runnable::run, meter))
                 .close();
     }

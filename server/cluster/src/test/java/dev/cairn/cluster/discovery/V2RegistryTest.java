@@ -115,7 +115,7 @@ class V2RegistryTest {
         expectCreate(201, CREATED);
         expectSize("3");
         expectList(8, own, node("1", "b=http://127.0.0.1:2", 6));
-        // First an event that is not a founding member, then the last member. Later events do not count.
+        // First an event that is not an initial member, then the last member. Later events do not count.
         expect(
                 "GET /t?recursive=true&wait=true&waitIndex=9",
                 200,

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: founding members that start together do not wait for each other, but in all other cases requests wait until the
+ * Goal: initial members that start together do not wait for each other, but in all other cases requests wait until the
  * member serves. Method: sockets that connect before and after the port serves.
  */
 @Timeout(60)

@@ -3,7 +3,7 @@ package dev.cairn.etcdutl.member;
 import dev.cairn.cluster.peer.PeerRepairs;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
-import dev.cairn.member.repair.FoundingPlan;
+import dev.cairn.member.repair.BootstrapPlan;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.PresenceRound;
 import dev.cairn.member.repair.RepairFiles;
@@ -27,10 +27,12 @@ import org.jspecify.annotations.Nullable;
 public final class ListedPeers implements AutoCloseable {
     private static final long POLL_MILLIS = 20;
 
-    /** A peer may still found a cluster for this long after this member's previous server has said that it is empty. */
+    /**
+     * A peer may still bootstrap a cluster for this long after this member's previous server has said that it is empty.
+     */
     private static final Duration SURVEY_OF_PEER = Duration.ofSeconds(4);
 
-    private final FoundingPlan plan;
+    private final BootstrapPlan plan;
     private final EventLoops loops;
     private final PeerClient client;
     private final PresenceRound.Transport transport;
@@ -39,7 +41,7 @@ public final class ListedPeers implements AutoCloseable {
     public ListedPeers(ServerConfig config) throws IOException, StartException {
         // --initial-cluster-state=existing forbids an empty cluster, not a restored one.
         RepairRecord record = new RepairFiles(config.memberDir(), config.walDir()).load();
-        plan = FoundingPlan.of(config).after(record.members()).allowing(true);
+        plan = BootstrapPlan.of(config).after(record.members()).allowing(true);
         PeerTls tls = PeerTls.of(config);
         loops = EventLoops.open();
         client = new PeerClient(new PeerNetwork(
@@ -52,11 +54,11 @@ public final class ListedPeers implements AutoCloseable {
                 loops.names(),
                 loops.dials()));
         PeerRepairs peers = new PeerRepairs(client);
-        transport = (url, reply) -> peers.presenceAt(url, presence -> reply.accept(asFounder(presence)));
+        transport = (url, reply) -> peers.presenceAt(url, presence -> reply.accept(asInitialMember(presence)));
     }
 
-    /** An empty peer that founds no cluster reports no plan. It cannot get in the way, so it counts as agreeing. */
-    private @Nullable Presence asFounder(@Nullable Presence answer) {
+    /** An empty peer that bootstraps no cluster reports no plan. It cannot get in the way, so it counts as agreeing. */
+    private @Nullable Presence asInitialMember(@Nullable Presence answer) {
         return answer != null && answer.kind() == Presence.Kind.EMPTY && answer.clusterId() == 0
                 ? new Presence(Presence.Kind.EMPTY, answer.peerUrls(), plan.clusterId(), List.of(), "", false)
                 : answer;
@@ -65,7 +67,7 @@ public final class ListedPeers implements AutoCloseable {
     /**
      * Returns true when all peers have answered in one round that they are empty, and false as soon as one runs a
      * cluster. Waits while a peer is silent, or has data and does not run. If the server started then, it could later
-     * found an empty cluster in place of the restored one.
+     * bootstrap an empty cluster in place of the restored one.
      *
      * @throws IOException if the time is up
      */
@@ -73,7 +75,7 @@ public final class ListedPeers implements AutoCloseable {
         Waiting waiting = new Waiting(limit, err);
         while (true) {
             PresenceRound.Outcome outcome = survey();
-            if (outcome.peerRuns() || outcome.verdict() == PresenceRound.Verdict.FOUND) {
+            if (outcome.peerRuns() || outcome.verdict() == PresenceRound.Verdict.BOOTSTRAP) {
                 emptyNanos = System.nanoTime();
                 return !outcome.peerRuns();
             }
@@ -83,7 +85,7 @@ public final class ListedPeers implements AutoCloseable {
 
     /**
      * Repeats {@link #awaitEmpty} after the restore, because a peer's volume may have been mounted late. It asks late
-     * enough to see a founding that was under way at the first time.
+     * enough to see a bootstrap that was under way at the first time.
      */
     public boolean confirmEmpty(Duration limit, PrintWriter err) throws IOException, InterruptedException {
         TimeUnit.NANOSECONDS.sleep(emptyNanos + SURVEY_OF_PEER.toNanos() - System.nanoTime());

@@ -241,7 +241,7 @@ public final class MembershipSteps {
         }
     }
 
-    /** A founder has its name from the beginning, so only the client URLs show that a member has started. */
+    /** An initial member has its name from the beginning, so only the client URLs show that a member has started. */
     private static void requireStarted(Member member) {
         if (member.getClientURLsCount() == 0) {
             throw Retries.notYet("member " + describe(member) + " has not started");

@@ -14,22 +14,22 @@ import org.jspecify.annotations.Nullable;
 final class JwtTokenProvider implements TokenProvider {
     private final JwtTokens tokens;
     private final LongSupplier skippedNanos;
-    private final LongSupplier founding;
+    private final LongSupplier bootstrapId;
 
-    JwtTokenProvider(JwtTokens tokens, LongSupplier skippedNanos, LongSupplier founding) {
-        this.founding = founding;
+    JwtTokenProvider(JwtTokens tokens, LongSupplier skippedNanos, LongSupplier bootstrapId) {
+        this.bootstrapId = bootstrapId;
         this.skippedNanos = skippedNanos;
         this.tokens = tokens;
     }
 
     @Override
     public String finish(String assigned, String username, long revision) throws AuthException {
-        return tokens.assign(new AuthInfo(username, revision), founding.getAsLong(), nowEpochSeconds());
+        return tokens.assign(new AuthInfo(username, revision), bootstrapId.getAsLong(), nowEpochSeconds());
     }
 
     @Override
     public @Nullable AuthInfo identityOf(String token, long revision, long nowNanos) {
-        return tokens.identityOf(token, founding.getAsLong(), nowEpochSeconds());
+        return tokens.identityOf(token, bootstrapId.getAsLong(), nowEpochSeconds());
     }
 
     /** Signed times use the wall clock, which is common to all members. */

@@ -36,7 +36,7 @@ public final class TokenProviders {
 
     private TokenProviders() {}
 
-    /** Creates a provider for a process that knows no founding ID, such as a tool that checks the options. */
+    /** Creates a provider for a process that knows no bootstrap ID, such as a tool that checks the options. */
     public static TokenProvider open(
             ServerConfig config, SecureRandom random, LongSupplier skippedNanos, BooleanSupplier besideEtcd)
             throws StartException {
@@ -46,7 +46,7 @@ public final class TokenProviders {
     /**
      * @param skippedNanos the sum of all jumps of a virtual clock, by which tokens age too
      * @param besideEtcd whether another member runs etcd at the moment; called by any thread
-     * @param founding returns the founding ID of the cluster, or 0 while it has none; called by any thread
+     * @param bootstrapId returns the bootstrap ID of the cluster, or 0 while it has none; called by any thread
      * @throws StartException when the type of token is unknown or its keys cannot be used
      */
     public static TokenProvider open(
@@ -54,7 +54,7 @@ public final class TokenProviders {
             SecureRandom random,
             LongSupplier skippedNanos,
             BooleanSupplier besideEtcd,
-            LongSupplier founding)
+            LongSupplier bootstrapId)
             throws StartException {
         try {
             AuthTokenSettings settings = config.authTokenSettings();
@@ -64,7 +64,7 @@ public final class TokenProviders {
                             .log("simple token is not cryptographically signed");
                     yield new SimpleTokenProvider(random, config.authTokenTtlSeconds(), skippedNanos, besideEtcd);
                 }
-                case "jwt" -> new JwtTokenProvider(jwt(settings), skippedNanos, founding);
+                case "jwt" -> new JwtTokenProvider(jwt(settings), skippedNanos, bootstrapId);
                 case "" -> none();
                 default -> throw failure(INVALID_OPTIONS, "unknown token type \"" + settings.kind() + '"');
             };

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Tells why a member has failed, at its start or later. Stateless.
  *
  * <p>Damage means that the member's files do not hold what it has written, so that only a copy from another member
- * helps. A full disk, a failed write, wrong flags and files of a newer release are not damage: the files are sound, and
- * new ones would fail in the same way.
+ * helps. A full disk, a failed write, wrong flags and files of a newer release are not damage: the files are intact,
+ * and new ones would fail in the same way.
  */
 public final class Damage {
     /** Causes can form a cycle. */

@@ -110,7 +110,7 @@ public final class AppliedHistory {
         return mix(store.stateHash(), membersHash);
     }
 
-    /** Leaves out the name and the URLs, which may be stale in the store of a sound etcd member. */
+    /** Leaves out the name and the URLs, which may be stale in the store of a healthy etcd member. */
     private static long hashOf(Member member) {
         return mix(member.id(), member.learner() ? 1 : 0);
     }

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Without such a quorum nobody exits, because nothing shows which side is right. Neither side can commit then.
  *
- * <p>The last row changes nothing in a sound cluster, where such a candidate cannot win. But if all volumes come from
+ * <p>The last row changes nothing in a healthy cluster, where such a candidate cannot win. But if all volumes come from
  * copies of slightly different ages, it lets the newest copy lead, where two older ones would begin another history.
  * For the same reason a restarted member waits briefly for the other voters; see {@link HistoryDuty}.
  */

@@ -27,14 +27,14 @@ import java.util.stream.IntStream;
  * </pre>
  *
  * So a span also has the checksum of its first entry with data, here entry 52, which contains a unique request ID.
- * Term 1 has no such sample, because each founder writes those entries by itself. A restored store is at term 1 and has
- * applied nothing, so its sample is the hash of its state.
+ * Term 1 has no such sample, because each initial member writes those entries by itself. A restored store is at term 1
+ * and has applied nothing, so its sample is the hash of its state.
  */
 final class Lineage {
     /** A report with this many spans still fits into an HTTP header. */
     static final int SPANS_MAX = 64;
 
-    private static final long FOUNDING_TERM = 1;
+    private static final long BOOTSTRAP_TERM = 1;
 
     private final List<TermSpan.Builder> spans = new ArrayList<>();
 
@@ -48,7 +48,7 @@ final class Lineage {
         if (known.stream().allMatch(span -> span.getLast() <= applied.index() && span.getTerm() <= applied.term())) {
             known.forEach(span -> spans.add(span.toBuilder()));
         }
-        boolean isRestored = spans.isEmpty() && applied.term() == FOUNDING_TERM;
+        boolean isRestored = spans.isEmpty() && applied.term() == BOOTSTRAP_TERM;
         if (applied.term() > 0) {
             extendTo(applied.index(), applied.term());
         }
@@ -70,7 +70,7 @@ final class Lineage {
         boolean isNewTerm = extendTo(entry.index(), entry.term());
         TermSpan.Builder span = newest();
         if (span.getSampleIndex() != 0
-                || entry.term() <= FOUNDING_TERM
+                || entry.term() <= BOOTSTRAP_TERM
                 || entry.data().isEmpty()) {
             return isNewTerm;
         }
@@ -107,7 +107,7 @@ final class Lineage {
     boolean contradicts(Entry entry) {
         return contradicts(entry.index(), entry.term())
                 || spans.stream()
-                        .anyMatch(span -> span.getTerm() > FOUNDING_TERM
+                        .anyMatch(span -> span.getTerm() > BOOTSTRAP_TERM
                                 && span.getSampleIndex() == entry.index()
                                 && span.getSampleChecksum() != Checksums.crc32c(entry.data()));
     }

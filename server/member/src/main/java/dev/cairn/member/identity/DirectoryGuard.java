@@ -104,9 +104,9 @@ public final class DirectoryGuard implements Duty {
         return ids().toString();
     }
 
-    /** The random ID that distinguishes this founding from others with the same cluster ID; 0 if there is none yet. */
-    public long founding() {
-        return ids().founding();
+    /** The random ID that distinguishes this bootstrap from others with the same cluster ID; 0 if there is none yet. */
+    public long bootstrapId() {
+        return ids().bootstrapId();
     }
 
     /** The ID of this member's data directory. */
@@ -115,7 +115,7 @@ public final class DirectoryGuard implements Duty {
     }
 
     /**
-     * Whether the peer that sent this introduction belongs to another founding and was never a member of this cluster.
+     * Whether the peer that sent this introduction belongs to another bootstrap and was never a member of this cluster.
      * Its member ID then says nothing about the member that has the same ID here. While a forced cluster is pending,
      * its former members count as foreign too, so that they are not told to end as removed members.
      */
@@ -187,7 +187,7 @@ public final class DirectoryGuard implements Duty {
     private void log(Verdict verdict, DirectoryIds theirs) {
         String message = switch (verdict) {
             case ADMITTED, IGNORED -> null;
-            case OTHER_FOUNDING -> "ignoring a member of another founding; see docs/concepts/recovery.md";
+            case OTHER_BOOTSTRAP -> "ignoring a member of another bootstrap; see docs/concepts/recovery.md";
             case OWN_ID_DIFFERS -> "ignoring a member that knows the local member by another data directory";
             case PEER_ID_DIFFERS -> "ignoring a member whose data directory is new or restored; replace that member";
         };
@@ -207,7 +207,7 @@ public final class DirectoryGuard implements Duty {
     private static void report(Verdict verdict, DirectoryIds theirs) {
         Incident incident = switch (verdict) {
             case ADMITTED, IGNORED -> null;
-            case OTHER_FOUNDING -> Incident.PEER_OF_OTHER_FOUNDING;
+            case OTHER_BOOTSTRAP -> Incident.PEER_OF_OTHER_BOOTSTRAP;
             case OWN_ID_DIFFERS -> Incident.OWN_DIRECTORY_DIFFERS;
             case PEER_ID_DIFFERS -> Incident.PEER_DIRECTORY_DIFFERS;
         };
@@ -233,20 +233,20 @@ public final class DirectoryGuard implements Duty {
         State now = state;
         Knowledge known = now.known();
         if (now instanceof Refused) {
-            throw known.peersOfOtherFounding().isEmpty()
+            throw known.peersOfOtherBootstrap().isEmpty()
                     ? new RefusedDirectoryException(
                             config, known.ids().owner(), known.peersWithOtherId(), !now.served())
-                    : new RefusedDirectoryException(config, known.ids(), known.peersOfOtherFounding());
+                    : new RefusedDirectoryException(config, known.ids(), known.peersOfOtherBootstrap());
         }
         Content next = new Content(known.ids(), now.served());
         if (next.equals(written)) {
             return 0;
         }
         file.write(next);
-        if (next.ids().founding() != written.ids().founding()) {
+        if (next.ids().bootstrapId() != written.ids().bootstrapId()) {
             LOG.atInfo()
-                    .setMessage("stored the founding ID of the cluster")
-                    .addKeyValue("founding-id", MemberIdentity.hex(next.ids().founding()))
+                    .setMessage("stored the bootstrap ID of the cluster")
+                    .addKeyValue("bootstrap-id", MemberIdentity.hex(next.ids().bootstrapId()))
                     .log();
         }
         written = next;

@@ -95,10 +95,10 @@ public final class DirectoryIdFile {
         return FIELDS.matcher(readable ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "");
     }
 
-    /** Durably gives a stopped member this new ID, as both its directory ID and its founding ID. */
-    public static void refound(Path directory, MemberIdentity identity, long id) throws IOException {
+    /** Durably gives a stopped member this new ID, as both its directory ID and its bootstrap ID. */
+    public static void rebootstrap(Path directory, MemberIdentity identity, long id) throws IOException {
         DirectoryIdFile file = new DirectoryIdFile(directory, identity, () -> id);
-        file.write(new Content(file.found.ids().refounded(id), file.found.served()));
+        file.write(new Content(file.found.ids().rebootstrapped(id), file.found.served()));
     }
 
     /** The ID of this data directory. */

@@ -9,20 +9,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory IDs that one member, the <i>owner</i>, knows: its own, those of its peers, and the ID of its founding.
+ * The directory IDs that one member, the <i>owner</i>, knows: its own, those of its peers, and the ID of its bootstrap.
  * There are at most {@link #MEMBERS_MAX} entries. The entry of a peer never changes. Immutable.
  *
  * <p>The text has {@code member=directory} in hex for each entry, separated by commas, with the owner first. For
  * example, {@code a1=7f,b2=3c,0=7f} says that the owner a1 has directory 7f, its peer b2 has directory 3c, and the
- * founding ID is 7f. The founding ID is written as the entry of member 0, so that releases without founding IDs still
- * store it and pass it on.
+ * bootstrap ID is 7f. The bootstrap ID is written as the entry of member 0, so that releases without bootstrap IDs
+ * still store it and pass it on.
  */
 public final class DirectoryIds {
     /** Far more than a cluster has. */
     static final int MEMBERS_MAX = 128;
 
-    /** The key of the founding ID. No member has this ID. */
-    private static final long FOUNDING = 0;
+    /** The key of the bootstrap ID. No member has this ID. */
+    private static final long BOOTSTRAP_ID = 0;
 
     /** The directory IDs by member ID, in the order of the text. */
     private final Map<Long, Long> ids;
@@ -58,7 +58,7 @@ public final class DirectoryIds {
         } catch (NumberFormatException e) {
             return null;
         }
-        boolean owned = ids.keySet().iterator().next() != FOUNDING;
+        boolean owned = ids.keySet().iterator().next() != BOOTSTRAP_ID;
         return owned && ids.size() == entries.length ? new DirectoryIds(ids) : null;
     }
 
@@ -102,54 +102,54 @@ public final class DirectoryIds {
 
     /** Whether these IDs include a member other than the owner. A member's entry outlasts its removal. */
     public boolean knowsAnyPeer() {
-        return ids.keySet().stream().anyMatch(member -> member != FOUNDING && member != owner());
+        return ids.keySet().stream().anyMatch(member -> member != BOOTSTRAP_ID && member != owner());
     }
 
-    /** The ID of the owner's founding; 0 while it has none. */
-    public long founding() {
-        return ids.getOrDefault(FOUNDING, 0L);
+    /** The ID of the owner's bootstrap; 0 while it has none. */
+    public long bootstrapId() {
+        return ids.getOrDefault(BOOTSTRAP_ID, 0L);
     }
 
     /**
-     * Whether the two owners belong to different foundings.
+     * Whether the two owners belong to different bootstraps.
      *
-     * <p>Different founding IDs do not prove that, because two members of one founding may each choose an ID before
+     * <p>Different bootstrap IDs do not prove that, because two members of one bootstrap may each choose an ID before
      * they hear of the other's choice. Such members know at least one directory in common, and disagree about none. For
-     * example, {@code a1=7f,b2=3c,0=7f} and {@code b2=3c,0=3c} belong to one founding, because they agree about b2.
+     * example, {@code a1=7f,b2=3c,0=7f} and {@code b2=3c,0=3c} belong to one bootstrap, because they agree about b2.
      * {@code b2=99,0=99} is foreign to both.
      */
     public boolean isForeignTo(DirectoryIds other) {
-        if (founding() == 0 || other.founding() == 0 || founding() == other.founding()) {
+        if (bootstrapId() == 0 || other.bootstrapId() == 0 || bootstrapId() == other.bootstrapId()) {
             return false;
         }
         List<Long> common = ids.keySet().stream()
-                .filter(member -> member != FOUNDING && other.knows(member))
+                .filter(member -> member != BOOTSTRAP_ID && other.knows(member))
                 .toList();
         return common.isEmpty()
                 || common.stream().anyMatch(member -> !Objects.equals(ids.get(member), other.ids.get(member)));
     }
 
     /**
-     * Chooses the founding ID: the directory ID of the known member with the lowest member ID, among those that match.
-     * Members that know the same directories therefore choose the same founding ID.
+     * Chooses the bootstrap ID: the directory ID of the known member with the lowest member ID, among those that match.
+     * Members that know the same directories therefore choose the same bootstrap ID.
      */
-    DirectoryIds founded(LongPredicate members) {
+    DirectoryIds bootstrapped(LongPredicate members) {
         long first = ids.keySet().stream()
                 .filter(members::test)
                 .min(Long::compareUnsigned)
                 .orElse(owner());
-        return withFounding(ids.getOrDefault(first, 0L));
+        return withBootstrapId(ids.getOrDefault(first, 0L));
     }
 
     /**
-     * Replaces both the owner's directory ID and the founding ID with this ID. The owner is then foreign to every
+     * Replaces both the owner's directory ID and the bootstrap ID with this ID. The owner is then foreign to every
      * member that knows its former directory ID.
      */
-    DirectoryIds refounded(long id) {
+    DirectoryIds rebootstrapped(long id) {
         Map<Long, Long> changed = new LinkedHashMap<>(ids);
         changed.put(owner(), id);
-        changed.remove(FOUNDING);
-        return new DirectoryIds(changed).withFounding(id);
+        changed.remove(BOOTSTRAP_ID);
+        return new DirectoryIds(changed).withBootstrapId(id);
     }
 
     /** Whether these IDs know the other owner by its present directory ID. */
@@ -158,15 +158,16 @@ public final class DirectoryIds {
     }
 
     /**
-     * Adopts this founding ID if there is none yet, or if it is the lower one. Returns this object if nothing changes.
+     * Adopts this bootstrap ID if there is none yet, or if it is the lower one. Returns this object if nothing changes.
      */
-    private DirectoryIds withFounding(long founding) {
-        boolean wins = founding() == 0 ? ids.size() < MEMBERS_MAX : Long.compareUnsigned(founding, founding()) < 0;
-        if (founding == 0 || !wins) {
+    private DirectoryIds withBootstrapId(long bootstrapId) {
+        boolean wins =
+                bootstrapId() == 0 ? ids.size() < MEMBERS_MAX : Long.compareUnsigned(bootstrapId, bootstrapId()) < 0;
+        if (bootstrapId == 0 || !wins) {
             return this;
         }
         Map<Long, Long> changed = new LinkedHashMap<>(ids);
-        changed.put(FOUNDING, founding);
+        changed.put(BOOTSTRAP_ID, bootstrapId);
         return new DirectoryIds(changed);
     }
 
@@ -178,7 +179,7 @@ public final class DirectoryIds {
 
     /**
      * Merges a peer's IDs into these. Entries for unknown members are added while there is room, beginning with the
-     * peer itself, and the lower founding ID wins. The two owners must not be foreign to each other.
+     * peer itself, and the lower bootstrap ID wins. The two owners must not be foreign to each other.
      *
      * @param wanted the members whose entries may be added
      * @param needed if these IDs are full, only the entries of these members and of the two owners are kept or added
@@ -186,7 +187,7 @@ public final class DirectoryIds {
      */
     DirectoryIds with(DirectoryIds other, LongPredicate wanted, LongPredicate needed) {
         LongPredicate fits = member -> ids.size() < MEMBERS_MAX
-                || member == FOUNDING
+                || member == BOOTSTRAP_ID
                 || member == owner()
                 || member == other.owner()
                 || needed.test(member);
@@ -198,7 +199,7 @@ public final class DirectoryIds {
                 merged.putIfAbsent(member, directory);
             }
         });
-        return (merged.size() == before ? this : new DirectoryIds(merged)).withFounding(other.founding());
+        return (merged.size() == before ? this : new DirectoryIds(merged)).withBootstrapId(other.bootstrapId());
     }
 
     @Override

@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * the two lists show that                                      verdict           the peer counts as
  * this member is Refused, or the peer has this member's ID     IGNORED
- * the peer is of another founding                              OTHER_FOUNDING    foreign; as below if it has another ID
- * the peer knows this member by another directory              OWN_ID_DIFFERS    having another ID
+ * the peer is of another bootstrap                              OTHER_BOOTSTRAP    foreign; as below if it has another
+ * ID the peer knows this member by another directory              OWN_ID_DIFFERS    having another ID
  * this member knows the peer by another directory              PEER_ID_DIFFERS
  * nothing is in conflict                                       ADMITTED
  * </pre>
  *
  * A member learns IDs only from the peers that it admits, so a restored cluster takes over nothing from the old one.
- * After {@code --force-new-cluster}, the former peers belong to another founding. They are not admitted, but they do
+ * After {@code --force-new-cluster}, the former peers belong to another bootstrap. They are not admitted, but they do
  * not count as foreign, because their directories are still known. The forced member is never refused while it has
  * that flag.
  *
@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * A process begins in Restarted if its directory has been Accepted before, and otherwise in New. In OnTrial and
- * Accepted, a member without a founding ID chooses one as soon as it knows the directories of all published members.
+ * Accepted, a member without a bootstrap ID chooses one as soon as it knows the directories of all published members.
  *
  * <h2>Invariants</h2>
  *
@@ -72,7 +72,8 @@ import org.jspecify.annotations.Nullable;
 final class GuardMachine {
     /**
      * How long a member serves before its directory counts as accepted. An emptied member whose flags name only itself
-     * founds a new cluster and is its own quorum. Its former peers need this time to dial it, so that it is refused.
+     * bootstraps a new cluster and is its own quorum. Its former peers need this time to dial it, so that it is
+     * refused.
      */
     static final long TRIAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -81,9 +82,9 @@ final class GuardMachine {
      *
      * @param peersWithOtherId the peers that know this member by another directory
      */
-    record Knowledge(DirectoryIds ids, Set<Long> peersWithOtherId, Set<Long> peersOfOtherFounding) {
+    record Knowledge(DirectoryIds ids, Set<Long> peersWithOtherId, Set<Long> peersOfOtherBootstrap) {
         Knowledge withIds(DirectoryIds other) {
-            return new Knowledge(other, peersWithOtherId, peersOfOtherFounding);
+            return new Knowledge(other, peersWithOtherId, peersOfOtherBootstrap);
         }
     }
 
@@ -133,7 +134,7 @@ final class GuardMachine {
     /** What to do with the peer. Events that concern no peer have the verdict IGNORED. */
     enum Verdict {
         ADMITTED,
-        OTHER_FOUNDING,
+        OTHER_BOOTSTRAP,
         OWN_ID_DIFFERS,
         PEER_ID_DIFFERS,
         IGNORED
@@ -165,7 +166,7 @@ final class GuardMachine {
             transition = met(state, met.theirs(), met.view());
         } else {
             State next = event instanceof Tick tick ? ticked(state, tick) : published(state);
-            transition = new Transition(withFounding(next, event.view()), Verdict.IGNORED);
+            transition = new Transition(withBootstrapId(next, event.view()), Verdict.IGNORED);
         }
         checkInvariants(state, event, transition);
         return transition;
@@ -180,7 +181,7 @@ final class GuardMachine {
         }
         boolean removed = view.removed().contains(peer);
         boolean isMember = view.member(peer) != null;
-        // Count removed members too: another founding with the same flags has the original member IDs, which this
+        // Count removed members too: another bootstrap with the same flags has the original member IDs, which this
         // cluster may have removed since.
         boolean foreign = ours.isForeignTo(theirs) && !ours.recognizes(theirs) && (isMember || removed);
         // A member that has never served may not have applied its membership yet, so it believes any peer that is not
@@ -195,7 +196,7 @@ final class GuardMachine {
         Knowledge known = new Knowledge(
                 learned,
                 with(before.peersWithOtherId(), peer, hasOtherId),
-                with(before.peersOfOtherFounding(), peer, foreign));
+                with(before.peersOfOtherBootstrap(), peer, foreign));
         boolean refused = (hasOtherId && (!state.served() || isOutvoted(known, view)))
                 || (foreign && !isPublished(state) && !forced && isOutnumbered(known, view));
         return new Transition(refused ? new Refused(known, state.served()) : with(state, known), verdict);
@@ -203,7 +204,7 @@ final class GuardMachine {
 
     private static Verdict verdict(DirectoryIds ours, DirectoryIds theirs) {
         if (ours.isForeignTo(theirs)) {
-            return Verdict.OTHER_FOUNDING;
+            return Verdict.OTHER_BOOTSTRAP;
         }
         if (theirs.contradicts(ours)) {
             return Verdict.OWN_ID_DIFFERS;
@@ -220,7 +221,7 @@ final class GuardMachine {
     }
 
     private static boolean isOutnumbered(Knowledge known, Cluster.View view) {
-        return known.peersOfOtherFounding().size() > Math.max(1, view.voters().size() / 2);
+        return known.peersOfOtherBootstrap().size() > Math.max(1, view.voters().size() / 2);
     }
 
     /**
@@ -260,16 +261,16 @@ final class GuardMachine {
     }
 
     /**
-     * Chooses a founding ID once the directories of all published members are known. Any of those members may have
-     * chosen an ID already, and two choices count as one founding only if their lists have a directory in common.
+     * Chooses a bootstrap ID once the directories of all published members are known. Any of those members may have
+     * chosen an ID already, and two choices count as one bootstrap only if their lists have a directory in common.
      */
-    private static State withFounding(State state, Cluster.View view) {
+    private static State withBootstrapId(State state, Cluster.View view) {
         DirectoryIds ours = state.known().ids();
         boolean chooses = isPublished(state)
-                && ours.founding() == 0
+                && ours.bootstrapId() == 0
                 && view.members().stream().allMatch(member -> !member.published() || ours.knows(member.id()));
         return chooses
-                ? with(state, state.known().withIds(ours.founded(member -> view.member(member) != null)))
+                ? with(state, state.known().withIds(ours.bootstrapped(member -> view.member(member) != null)))
                 : state;
     }
 

@@ -8,7 +8,7 @@ import java.util.Collection;
 import java.util.stream.Collectors;
 
 /**
- * Other members know this member by another data directory, or belong to another founding. This member must stop, and
+ * Other members know this member by another data directory, or belong to another bootstrap. This member must stop, and
  * can join them only under a new member ID.
  */
 public final class RefusedDirectoryException extends Exception {
@@ -19,15 +19,19 @@ public final class RefusedDirectoryException extends Exception {
         this.neverServed = neverServed;
     }
 
-    /** For peers of another founding. Either side may hold the data that is wanted, so only the operator can decide. */
-    RefusedDirectoryException(ServerConfig config, DirectoryIds ours, Collection<Long> peersOfOtherFounding) {
-        super(foreignMessage(config, ours, peersOfOtherFounding), null, true, false);
+    /**
+     * For peers of another bootstrap. Either side may hold the data that is wanted, so only the operator can decide.
+     */
+    RefusedDirectoryException(ServerConfig config, DirectoryIds ours, Collection<Long> peersOfOtherBootstrap) {
+        super(foreignMessage(config, ours, peersOfOtherBootstrap), null, true, false);
         this.neverServed = false;
     }
 
     private static String foreignMessage(ServerConfig config, DirectoryIds ours, Collection<Long> peers) {
-        return "member " + MemberIdentity.hex(ours.owner()) + " is refused: the cluster was founded or restored twice"
-                + " with the same flags. " + config.dataDir() + " is of founding " + MemberIdentity.hex(ours.founding())
+        return "member " + MemberIdentity.hex(ours.owner())
+                + " is refused: the cluster was bootstrapped or restored twice"
+                + " with the same flags. " + config.dataDir() + " is of the bootstrap with ID "
+                + MemberIdentity.hex(ours.bootstrapId())
                 + ", and " + list(peers) + " of another. Neither side was changed, and this directory may hold the only"
                 + " copy of its data: do not delete it yet. 'etcdutl recover " + config.dataDir() + "' shows its"
                 + " revision and number of keys. To keep this data, stop the other members, and start them on their"
@@ -54,7 +58,7 @@ public final class RefusedDirectoryException extends Exception {
 
     /**
      * Whether the directory is new or restored, and was refused before the end of its trial. False if the reason is
-     * another founding.
+     * another bootstrap.
      */
     public boolean neverServed() {
         return neverServed;

@@ -107,7 +107,7 @@ public final class Succession {
         return isPending() ? "" : superseded.toString();
     }
 
-    /** Takes over the record of a peer that has admitted this member. All members of a founding have the same one. */
+    /** Takes over the record of a peer that has admitted this member. All members of a bootstrap have the same one. */
     public void inherit(String histories) {
         synchronized (lock) {
             if (superseded.isEmpty() && !histories.isEmpty()) {

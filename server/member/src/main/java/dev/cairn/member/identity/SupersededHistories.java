@@ -20,8 +20,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clusters that a recovery or a forced start has replaced by the present one, newest first. The founder writes them
- * to a file beside its log, and each member that joins copies them from a peer. Immutable.
+ * The clusters that a recovery or a forced start has replaced by the present one, newest first. The initial member
+ * writes them to a file beside its log, and each member that joins copies them from a peer. Immutable.
  *
  * <p>A record alone proves nothing, because a recovery may be a drill on a copy whose original goes on.
  * {@link Succession} decides when it takes effect.
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The text is in hex, with a semicolon between two histories. 0 stands for an ID that is not known.
  *
  * <pre>
- * cluster/founding/member=directory,member=directory/crc32c of a peer URL,crc32c of a peer URL
+ * cluster/bootstrap/member=directory,member=directory/crc32c of a peer URL,crc32c of a peer URL
  * </pre>
  */
 public final class SupersededHistories {
@@ -47,7 +47,7 @@ public final class SupersededHistories {
     private static final int FILE_BYTES_MAX = 1 << 16;
 
     /** @param directories the directory ID by member ID */
-    private record History(long cluster, long founding, Map<Long, Long> directories, List<Long> urls) {
+    private record History(long cluster, long bootstrapId, Map<Long, Long> directories, List<Long> urls) {
         /** Member IDs follow from the flags, so they count only if no random ID is on record. */
         boolean includes(long clusterId, DirectoryIds member, boolean hasServed) {
             if (cluster != 0 && cluster != clusterId) {
@@ -57,14 +57,14 @@ public final class SupersededHistories {
             if (directory != null && directory != 0) {
                 return directory == member.directory();
             }
-            return founding != 0 ? founding == member.founding() : directory != null && hasServed;
+            return bootstrapId != 0 ? bootstrapId == member.bootstrapId() : directory != null && hasServed;
         }
 
         String text() {
             String members = directories.entrySet().stream()
                     .map(entry -> Long.toHexString(entry.getKey()) + "=" + Long.toHexString(entry.getValue()))
                     .collect(joining(","));
-            return Long.toHexString(cluster) + "/" + Long.toHexString(founding) + "/" + members + "/"
+            return Long.toHexString(cluster) + "/" + Long.toHexString(bootstrapId) + "/" + members + "/"
                     + urls.stream().map(Long::toHexString).collect(joining(","));
         }
     }
@@ -92,7 +92,7 @@ public final class SupersededHistories {
                 .distinct()
                 .toList();
         List<History> all = new ArrayList<>(histories);
-        all.add(0, new History(clusterId, ids == null ? 0 : ids.founding(), directories, urls));
+        all.add(0, new History(clusterId, ids == null ? 0 : ids.bootstrapId(), directories, urls));
         while (all.size() > 1 && new SupersededHistories(all).text.length() > CHARS_MAX) {
             all.remove(all.size() - 1);
         }

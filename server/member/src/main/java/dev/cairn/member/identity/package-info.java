@@ -1,8 +1,8 @@
 /**
  * Keeps a member that has lost its log out of the cluster. Raft assumes that a member remembers its votes and the
  * entries that it has acknowledged. So each data directory has a random ID, the members remember each other's IDs, and
- * a member that comes back with another ID is refused. One of these IDs also serves as the founding ID, which keeps
- * apart clusters that were founded or restored with the same flags.
+ * a member that comes back with another ID is refused. One of these IDs also serves as the bootstrap ID, which keeps
+ * apart clusters that were bootstrapped or restored with the same flags.
  *
  * <p>Read first the tables of {@link dev.cairn.member.identity.GuardMachine}, which makes the decisions.
  * {@link dev.cairn.member.identity.DirectoryGuard} runs that machine. {@link dev.cairn.member.identity.DirectoryIds} is

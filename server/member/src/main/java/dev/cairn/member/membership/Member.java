@@ -43,7 +43,9 @@ public record Member(long id, List<String> peerUrls, boolean learner, String nam
         return !clientUrls.isEmpty();
     }
 
-    /** Whether {@code etcdctl} lists the member as started. That is true of a founder even before it has run. */
+    /**
+     * Whether {@code etcdctl} lists the member as started. That is true of an initial member even before it has run.
+     */
     public boolean started() {
         return !name.isEmpty();
     }

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * the listed peers                                                        the member
  * one has the URLs on record in the directory, or runs with its ID        is a clone, and never starts
- * one has published in this founding, and the directory does not know it  is an old copy, and never starts
+ * one has published in this bootstrap, and the directory does not know it  is an old copy, and never starts
  * anything else, if the directory has ever known a peer                   starts
  * one runs without directory IDs, as etcd does                            starts
- * one runs another founding, with a leader                                waits
+ * one runs another bootstrap, with a leader                                waits
  * one is silent                                                           waits
  * otherwise                                                               starts
  * </pre>
@@ -109,7 +109,7 @@ record CopyCheck(DirectoryIds own, List<String> peerUrls, List<String> recordedU
         }
         // A member that was removed before this one joined is unknown too, but has neither a leader nor this one's ID.
         boolean mayBeEarlier = own.knowsAnyPeer() && !peer.hasLeader();
-        boolean isLater = its.knows(own.owner()) || (its.founding() == own.founding() && !mayBeEarlier);
+        boolean isLater = its.knows(own.owner()) || (its.bootstrapId() == own.bootstrapId() && !mayBeEarlier);
         return isLater && peer.members().stream().anyMatch(member -> member.id() == its.owner() && member.published());
     }
 }

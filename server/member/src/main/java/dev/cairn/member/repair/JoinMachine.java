@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * state     event           condition                                 next state
- * Seeking   Surveyed FOUND                                            Closed; it then founds the cluster
+ * Seeking   Surveyed BOOTSTRAP                                            Closed; it then bootstraps the cluster
  *           Surveyed ENTER, Replaced   the directory has no files     Closed; it then joins
  *           Surveyed ENTER, Replaced                                  SettingAside; the files are never deleted
  *           Surveyed WAIT   the lists have differed for 30 s          Ended
@@ -111,7 +111,7 @@ final class JoinMachine {
 
     private static @Nullable Transition surveyed(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
         return switch (outcome.verdict()) {
-            case FOUND -> state.wasRemoved() ? null : start(Step.FOUNDING, outcome.identity(), outcome.members());
+            case BOOTSTRAP -> state.wasRemoved() ? null : start(Step.FOUNDING, outcome.identity(), outcome.members());
             case ENTER -> enter(state, outcome.identity(), outcome.members());
             case ASK ->
                 to(

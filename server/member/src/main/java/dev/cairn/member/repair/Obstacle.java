@@ -15,8 +15,9 @@ public enum Obstacle {
     VOLUME_MAY_BE_MISSING(
             "the data directory is new, so its volume may not be mounted; if the disk is lost, replace the"
                     + " member, or start it with --repair-empty-data-dir"),
-    UNKNOWN_DIRECTORY("the peers do not know this data directory as one of theirs; they may have founded the cluster"
-            + " again, and these files may be the only copy"),
+    UNKNOWN_DIRECTORY(
+            "the peers do not know this data directory as one of theirs; they may have bootstrapped the cluster"
+                    + " again, and these files may be the only copy"),
     URL_OF_OTHER_PROCESS("the peer URLs %s do not lead to this process"),
     PEERS_DISAGREE("the peers disagree about the membership"),
     VOTER_IS_SILENT("member %s: no response"),
@@ -30,9 +31,10 @@ public enum Obstacle {
             + " member's directory to begin anew"),
     ANSWERED_BY_OTHER("no peer runs a cluster, and in place of %s, the member with the peer URLs %s answers"),
     PEER_HAS_DATA("no peer runs a cluster, but %s has belonged to one"),
-    PEER_FOUNDS_NO_CLUSTER("no peer runs a cluster, and %s has --initial-cluster-state=existing"),
-    FOUNDS_NO_CLUSTER("no peer runs a cluster, and this member founds none: it has been removed from one, or its"
-            + " --initial-cluster-state is existing"),
+    PEER_BOOTSTRAPS_NO_CLUSTER("no peer runs a cluster, and %s has --initial-cluster-state=existing"),
+    BOOTSTRAPS_NO_CLUSTER(
+            "no peer runs a cluster, and this member bootstraps none: it has been removed from one, or its"
+                    + " --initial-cluster-state is existing"),
     LISTS_DIFFER("%s is empty too, but has another --initial-cluster or --initial-cluster-token"),
     SEVERAL_CLUSTERS("the peers run different clusters"),
     CLUSTER_WITHOUT_LEADER("the peers run cluster %s, which has no leader"),

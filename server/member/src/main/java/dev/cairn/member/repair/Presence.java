@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param peerUrls the URLs of the member that answers. A name may be out of date and lead to another machine, so an
  *     answer counts only for these URLs.
- * @param clusterId for RUNS, the ID of its cluster; for EMPTY, the ID of the cluster that it would found, or 0 if it
- *     founds none
+ * @param clusterId for RUNS, the ID of its cluster; for EMPTY, the ID of the cluster that it would bootstrap, or 0 if
+ *     it bootstraps none
  * @param members for RUNS, the members as far as it has applied its log; for STOPPED, those that it has recorded
  * @param directoryIds for RUNS and STOPPED, the directory IDs that it knows; may be empty
  */
@@ -44,7 +44,7 @@ public record Presence(
         return answer != null && answer.peerUrls().contains(url) ? answer : null;
     }
 
-    static Presence empty(FoundingPlan plan) {
+    static Presence empty(BootstrapPlan plan) {
         return new Presence(
                 Kind.EMPTY, plan.self().peerUrls(), plan.allowed() ? plan.clusterId() : 0, List.of(), "", false);
     }

@@ -25,7 +25,7 @@ public final class PresenceRound {
     /** What the member may do. */
     public enum Verdict {
         /** Write the first entries of the planned cluster. */
-        FOUND,
+        BOOTSTRAP,
         /** Start under an ID that the cluster has added for this member, and that has never been used. */
         ENTER,
         /** Ask the cluster to add this member. */
@@ -37,7 +37,7 @@ public final class PresenceRound {
     /**
      * The conclusion of a survey.
      *
-     * @param identity the IDs under which to found or enter; for ASK, only the cluster ID
+     * @param identity the IDs under which to bootstrap or enter; for ASK, only the cluster ID
      * @param members the members of that cluster
      * @param refusal for WAIT, the reason
      * @param peerRuns whether any peer runs a cluster
@@ -45,10 +45,10 @@ public final class PresenceRound {
     public record Outcome(
             Verdict verdict, MemberIdentity identity, List<Member> members, Refusal refusal, boolean peerRuns) {}
 
-    private final FoundingPlan plan;
+    private final BootstrapPlan plan;
     private final Poll poll;
 
-    public PresenceRound(FoundingPlan plan, Transport transport) {
+    public PresenceRound(BootstrapPlan plan, Transport transport) {
         this.plan = plan;
         poll = new Poll(transport, plan.self().peerUrls());
     }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The round has one phase for each {@link Mode}. It sends CHECK to all peers, COMPARE to one of them, and then
  * REPLACE to that one. It goes on to the next phase only if every connected voter would grant the request and has a
- * sound store with the same hash, because any of them may have to send its store to the successor.
+ * intact store with the same hash, because any of them may have to send its store to the successor.
  */
 public final class Repair {
     /**

@@ -26,12 +26,12 @@ public record RepairReason(Cause cause, String text) {
          */
         NEW_AND_LEFT_BEHIND("the cluster has left this new directory behind"),
         /**
-         * The files are sound and have served. But their member ID has been removed, or has acknowledged entries that
+         * The files are intact and have served. But their member ID has been removed, or has acknowledged entries that
          * the files lack.
          */
         OUTDATED("the directory is an older copy, or its member ID has been removed"),
 
-        /** The files are sound, and their data differs from that of a majority with the same log. */
+        /** The files are intact, and their data differs from that of a majority with the same log. */
         DIVERGED("the data differs from that of the majority");
 
         private final String sentence;

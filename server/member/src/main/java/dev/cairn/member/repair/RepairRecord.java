@@ -31,7 +31,10 @@ public record RepairRecord(Step step, RepairReason reason, MemberIdentity identi
         SETTING_ASIDE,
         /** The old files are set aside. Those in their place belong to the new ID, which has not run yet. */
         JOINING,
-        /** With {@code --auto-join}: the member founds the cluster of this record, and may not have a log yet. */
+        /**
+         * With {@code --auto-join}: the member bootstraps the cluster of this record, and may not have a log yet. Data
+         * directories hold this name.
+         */
         FOUNDING,
         /** With {@code --auto-join}: the files in place are those of a member that its cluster has removed. */
         REMOVED
@@ -41,7 +44,7 @@ public record RepairRecord(Step step, RepairReason reason, MemberIdentity identi
         members = List.copyOf(members);
     }
 
-    /** Whether the files are sound, and the cluster has gone on without them. */
+    /** Whether the files are intact, and the cluster has gone on without them. */
     boolean isOutdated() {
         return reason.cause() == RepairReason.Cause.OUTDATED || reason.cause() == RepairReason.Cause.DIVERGED;
     }

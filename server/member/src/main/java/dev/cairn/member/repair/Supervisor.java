@@ -78,7 +78,7 @@ public final class Supervisor implements Duty {
     public static final long REMOVAL_GRACE_NANOS = SECOND;
 
     /** The term of the entries that the initial members write before there is a leader. */
-    private static final long FOUNDING_TERM = 1;
+    private static final long BOOTSTRAP_TERM = 1;
 
     /** Where the member runs: in a process, in an application or in the simulation. */
     public interface Host {
@@ -180,7 +180,7 @@ public final class Supervisor implements Duty {
      * has restored it on purpose, and a repair must not undo that.
      */
     public static boolean isUsed(SharedStore store) {
-        return store.appliedState().term() > FOUNDING_TERM || store.currentRevision() > 1;
+        return store.appliedState().term() > BOOTSTRAP_TERM || store.currentRevision() > 1;
     }
 
     /** Whether the member has ended for good. The host must then close whatever is still open. */
@@ -320,14 +320,14 @@ public final class Supervisor implements Duty {
     }
 
     private void startSurveys(long nowNanos) throws IOException, StartException {
-        FoundingPlan listed = FoundingPlan.of(config);
+        BootstrapPlan listed = BootstrapPlan.of(config);
         RepairRecord record = journal.record();
         if (isEmptyAndSeeking()) {
             journal.save(new RepairRecord(
                     record.step(), record.reason(), record.identity(), listed.union(record.members())));
             presence = Presence.empty(listed);
         }
-        FoundingPlan plan = isEmptyAndSeeking() ? listed.after(record.members()) : listed.allowing(false);
+        BootstrapPlan plan = isEmptyAndSeeking() ? listed.after(record.members()) : listed.allowing(false);
         rounds.start(() -> roundOf(new PresenceRound(plan, transport())), nowNanos);
     }
 
@@ -374,7 +374,7 @@ public final class Supervisor implements Duty {
     private void handle(SupervisorEvent event, long nowNanos) throws IOException, StartException, InterruptedException {
         SupervisorMachine.Transition transition = new SupervisorMachine(settings()).step(state, event, nowNanos);
         state = transition.next();
-        // Before the actions, so that a member that has decided to found never reports that it is empty.
+        // Before the actions, so that a member that has decided to bootstrap never reports that it is empty.
         if (!isEmptyAndSeeking() && !waitsAsFormerMember()) {
             presence = null;
         }

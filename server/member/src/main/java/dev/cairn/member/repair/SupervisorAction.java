@@ -58,7 +58,7 @@ sealed interface SupervisorAction {
     /** Fails the start. */
     record RefuseStart(Refusal refusal) implements SupervisorAction {}
 
-    /** Records the ID and the members that a peer has reported, or those of the cluster that the member founds. */
+    /** Records the ID and the members that a peer has reported, or those of the cluster that the member bootstraps. */
     record RecordIdentity(RepairRecord record) implements SupervisorAction {}
 
     /** Clears {@code set-aside}, and records the new ID. From here on, the old files are never opened again. */

@@ -69,7 +69,7 @@ sealed interface SupervisorState {
     /**
      * The member has {@code --auto-join}, belongs to no cluster, and looks for one. Its directory is locked.
      *
-     * @param wasRemoved whether the files in place are those of a removed member, which never founds a cluster
+     * @param wasRemoved whether the files in place are those of a removed member, which never bootstraps a cluster
      * @param isBlank whether the directory has no files at all
      * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
      * @param aloneNanos since when no survey has found a peer that runs a cluster

@@ -14,27 +14,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Concludes from the answers of a {@link PresenceRound} whether a member founds a cluster, joins one, or waits.
+ * Concludes from the answers of a {@link PresenceRound} whether a member bootstraps a cluster, joins one, or waits.
  * Immutable.
  *
  * <p>The first row that applies counts.
  *
  * <pre>
  * the peers                                                                   verdict
- * none runs; all listed ones are empty, and have this member's plan           FOUND
+ * none runs; all listed ones are empty, and have this member's plan           BOOTSTRAP
  * none runs                                                                   WAIT
  * they run several clusters, and not exactly one of these has a leader        WAIT
- * their cluster has an unused ID for this member; it is the planned cluster   FOUND
+ * their cluster has an unused ID for this member; it is the planned cluster   BOOTSTRAP
  * their cluster has an unused ID for this member                              ENTER
  * their cluster has a leader                                                  ASK
  * otherwise                                                                   WAIT
  * </pre>
  *
- * <p><b>No second cluster.</b> A member founds only if no listed peer is silent, and a peer that has founded never
- * reports that it is empty again. So while one listed member keeps its data, nobody founds another cluster. Members
- * that found at the same time have confirmed to each other that they have the same plan, so they write the same log.
- * A member that has answered and then restarts with a shorter list keeps asking the peers that may have founded on its
- * answer ({@link FoundingPlan#after}).
+ * <p><b>No second cluster.</b> A member bootstraps only if no listed peer is silent, and a peer that has bootstrapped
+ * never reports that it is empty again. So while one listed member keeps its data, nobody bootstraps another cluster.
+ * Members that bootstrap at the same time have confirmed to each other that they have the same plan, so they write the
+ * same log. A member that has answered and then restarts with a shorter list keeps asking the peers that may have
+ * bootstrapped on its answer ({@link BootstrapPlan#after}).
  *
  * <p><b>No forgotten vote.</b> An ID is <i>unused</i> if every member of the cluster has answered, and none has seen it
  * publish or knows a directory for it. A member stores a peer's directory ID before it counts that peer's vote or
@@ -42,14 +42,14 @@ import org.jspecify.annotations.Nullable;
  * the member asks, and a quorum gives it a new ID.
  */
 final class SurveyRules {
-    private final FoundingPlan plan;
+    private final BootstrapPlan plan;
 
     /** The answers by the URL that was asked, including those of members that do not have this URL. */
     private final Map<String, Presence> answers;
 
     private final List<Presence> running;
 
-    SurveyRules(FoundingPlan plan, Map<String, Presence> answers) {
+    SurveyRules(BootstrapPlan plan, Map<String, Presence> answers) {
         this.plan = plan;
         this.answers = new TreeMap<>(answers);
         running = this.answers.keySet().stream()
@@ -65,8 +65,8 @@ final class SurveyRules {
 
     Outcome outcome() {
         if (running.isEmpty()) {
-            Refusal refusal = refusalToFound();
-            return refusal == null ? found() : postpone(refusal);
+            Refusal refusal = refusalToBootstrap();
+            return refusal == null ? bootstrap() : postpone(refusal);
         }
         List<Presence> led = running.stream().filter(Presence::hasLeader).toList();
         List<Presence> witnesses = led.isEmpty() ? running : led;
@@ -83,7 +83,7 @@ final class SurveyRules {
             boolean isPlanned =
                     clusterId == plan.clusterId() && unused.id() == plan.self().id();
             return isPlanned && plan.allowed()
-                    ? found()
+                    ? bootstrap()
                     : outcome(Verdict.ENTER, new MemberIdentity(clusterId, unused.id()), witness.members());
         }
         return witness.hasLeader()
@@ -91,12 +91,12 @@ final class SurveyRules {
                 : postpone(Obstacle.CLUSTER_WITHOUT_LEADER.with(MemberIdentity.hex(clusterId)));
     }
 
-    private @Nullable Refusal refusalToFound() {
+    private @Nullable Refusal refusalToBootstrap() {
         if (!plan.allowed()) {
-            return Obstacle.FOUNDS_NO_CLUSTER.with();
+            return Obstacle.BOOTSTRAPS_NO_CLUSTER.with();
         }
         List<Refusal> refusals = peers(List.of())
-                .map(this::refusalToFoundWith)
+                .map(this::refusalToBootstrapWith)
                 .filter(Objects::nonNull)
                 .toList();
         // Different lists come first, because a peer that only one of them names may never answer.
@@ -107,7 +107,7 @@ final class SurveyRules {
                 .orElse(null);
     }
 
-    private @Nullable Refusal refusalToFoundWith(Member peer) {
+    private @Nullable Refusal refusalToBootstrapWith(Member peer) {
         String label = peer.name() + " (" + String.join(",", peer.peerUrls()) + ")";
         Presence answer = answerOf(peer);
         if (answer == null) {
@@ -126,7 +126,7 @@ final class SurveyRules {
             return null;
         }
         if (answer.clusterId() == 0) {
-            return Obstacle.PEER_FOUNDS_NO_CLUSTER.with(label);
+            return Obstacle.PEER_BOOTSTRAPS_NO_CLUSTER.with(label);
         }
         return answer.clusterId() == plan.clusterId() ? null : Obstacle.LISTS_DIFFER.with(label);
     }
@@ -180,9 +180,11 @@ final class SurveyRules {
                 .orElse(null);
     }
 
-    private Outcome found() {
+    private Outcome bootstrap() {
         return outcome(
-                Verdict.FOUND, new MemberIdentity(plan.clusterId(), plan.self().id()), plan.members());
+                Verdict.BOOTSTRAP,
+                new MemberIdentity(plan.clusterId(), plan.self().id()),
+                plan.members());
     }
 
     private Outcome outcome(Verdict verdict, MemberIdentity identity, List<Member> members) {

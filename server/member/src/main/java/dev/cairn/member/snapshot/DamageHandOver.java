@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership when damage keeps this leader from sending its store, so that a sound member sends one instead.
- * This member goes on serving, because the quorum may need it. Confined to the housekeeping thread.
+ * Transfers leadership when damage keeps this leader from sending its store, so that a healthy member sends one
+ * instead. This member goes on serving, because the quorum may need it. Confined to the housekeeping thread.
  *
  * <p>The successor is the next voter in the cyclic order of IDs, and a member hands over once in {@link #RETRY_NANOS}.
- * So leadership reaches a sound voter if there is one, and otherwise rests after one round.
+ * So leadership reaches a healthy voter if there is one, and otherwise rests after one round.
  */
 public final class DamageHandOver {
     private static final Logger LOG = LoggerFactory.getLogger(DamageHandOver.class);
@@ -36,7 +36,7 @@ public final class DamageHandOver {
     }
 
     private enum State {
-        SOUND,
+        HEALTHY,
         DAMAGED,
         HANDED_OVER
     }
@@ -47,7 +47,7 @@ public final class DamageHandOver {
     private final Predicate<Member> connected;
     private final BiConsumer<Long, Completion<Long>> transfer;
 
-    private State state = State.SOUND;
+    private State state = State.HEALTHY;
     private long damagedSinceNanos;
 
     public DamageHandOver(
@@ -65,11 +65,11 @@ public final class DamageHandOver {
 
     /** Call this about once a second. */
     public void check(long nowNanos) {
-        if (state == State.SOUND && !sender.unserved().isEmpty()) {
+        if (state == State.HEALTHY && !sender.unserved().isEmpty()) {
             state = State.DAMAGED;
             damagedSinceNanos = nowNanos;
-        } else if (state != State.SOUND && nowNanos - damagedSinceNanos >= RETRY_NANOS) {
-            state = State.SOUND;
+        } else if (state != State.HEALTHY && nowNanos - damagedSinceNanos >= RETRY_NANOS) {
+            state = State.HEALTHY;
             sender.retry();
         }
         if (state == State.DAMAGED && status.leader() == cluster.localId()) {

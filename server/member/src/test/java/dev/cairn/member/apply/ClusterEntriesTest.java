@@ -53,7 +53,7 @@ class ClusterEntriesTest {
     private long index;
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         change(ConfChangeType.ADD_NODE, member(SELF, false));
         change(ConfChangeType.ADD_NODE, member(OTHER, false));
         events.clear();

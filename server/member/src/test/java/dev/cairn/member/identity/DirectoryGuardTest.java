@@ -126,7 +126,7 @@ class DirectoryGuardTest {
 
     /** The flags of the first member of a cluster that has grown name only that member. */
     @Test
-    void shouldEndASoleFounderThatHasForgottenItsCluster() throws Exception {
+    void shouldEndASoleInitialMemberThatHasForgottenItsCluster() throws Exception {
         view = voters(1);
         Node fresh = new Node(1, "a");
         fresh.guard.published();
@@ -184,11 +184,11 @@ class DirectoryGuardTest {
     }
 
     @Test
-    void shouldAgreeOnAFoundingIdAndKeepIt() throws Exception {
+    void shouldAgreeOnABootstrapIdAndKeepIt() throws Exception {
         Node second = new Node(2, "b");
         Node third = new Node(3, "c");
         meet(second, third);
-        assertThat(second.guard.founding()).isZero();
+        assertThat(second.guard.bootstrapId()).isZero();
         second.serve();
         third.serve();
         Node late = new Node(1, "a");
@@ -196,11 +196,11 @@ class DirectoryGuardTest {
         late.serve();
 
         assertThat(List.of(new Node(1, "a"), new Node(2, "b"), new Node(3, "c")))
-                .allSatisfy(node -> assertThat(node.guard.founding()).isEqualTo(0xd0));
+                .allSatisfy(node -> assertThat(node.guard.bootstrapId()).isEqualTo(0xd0));
     }
 
     @Test
-    void shouldKeepTheLowerOfTwoIdsThatOneFoundingHasChosen() throws Exception {
+    void shouldKeepTheLowerOfTwoIdsThatOneBootstrapHasChosen() throws Exception {
         Node first = new Node(1, "a");
         Node second = new Node(2, "b");
         String third = new Node(3, "c").guard.introduction();
@@ -208,15 +208,15 @@ class DirectoryGuardTest {
             node.guard.admits(third);
             node.serve();
         }
-        assertThat(first.guard.founding()).isNotEqualTo(second.guard.founding());
+        assertThat(first.guard.bootstrapId()).isNotEqualTo(second.guard.bootstrapId());
 
         assertThat(meet(first, second)).isTrue();
-        assertThat(new Node(2, "b").guard.founding()).isEqualTo(0xd0).isEqualTo(first.guard.founding());
+        assertThat(new Node(2, "b").guard.bootstrapId()).isEqualTo(0xd0).isEqualTo(first.guard.bootstrapId());
     }
 
     /** The member that is missing may run etcd, or may have chosen an ID while the others did. */
     @Test
-    void shouldChooseNoFoundingIdUntilItKnowsAllWhoHaveRun() throws Exception {
+    void shouldChooseNoBootstrapIdUntilItKnowsAllWhoHaveRun() throws Exception {
         view = new Cluster.View(
                 view.members().stream()
                         .map(member -> member.withAttributes("m", List.of("http://127.0.0.1:1")))
@@ -227,15 +227,15 @@ class DirectoryGuardTest {
         Node node = new Node(1, "a");
         node.guard.admits("2=b");
         node.serve();
-        assertThat(node.guard.founding()).isZero();
+        assertThat(node.guard.bootstrapId()).isZero();
 
         node.guard.admits("3=c");
         node.work();
-        assertThat(new Node(1, "a").guard.founding()).isEqualTo(0xd0);
+        assertThat(new Node(1, "a").guard.bootstrapId()).isEqualTo(0xd0);
     }
 
     @Test
-    void shouldNotEndForInventedMembersOfAnotherFounding() throws Exception {
+    void shouldNotEndForInventedMembersOfAnotherBootstrap() throws Exception {
         new Node(1, "a").serve();
         Node starting = new Node(1, "a");
 
@@ -250,7 +250,7 @@ class DirectoryGuardTest {
     /** Member IDs that the directory has as voters, or has removed. */
     @ParameterizedTest
     @CsvSource({"2, 3", "4, 5"})
-    void shouldStayApartFromAnotherFoundingAndEndWithoutAQuorum(int one, int two) throws Exception {
+    void shouldStayApartFromAnotherBootstrapAndEndWithoutAQuorum(int one, int two) throws Exception {
         view = new Cluster.View(view.members(), Set.of(4L, 5L), null, null);
         Node serving = new Node(1, "a");
         serving.serve();
@@ -263,12 +263,12 @@ class DirectoryGuardTest {
         assertThat(returned.guard.admits(one + "=e,0=e")).isFalse();
         returned.work();
         assertThat(returned.guard.admits(two + "=f,0=e")).isFalse();
-        assertThatThrownBy(returned::work).hasMessageContainingAll("of founding d0", "do not delete it");
+        assertThatThrownBy(returned::work).hasMessageContainingAll("of the bootstrap with ID d0", "do not delete it");
         assertThat(new Node(1, "a").guard.introduction()).isEqualTo(before);
     }
 
     @Test
-    void shouldNotTakeADirectoryThatBothHaveMetAsProofOfOneFounding() throws Exception {
+    void shouldNotTakeADirectoryThatBothHaveMetAsProofOfOneBootstrap() throws Exception {
         Node node = new Node(1, "a");
         node.guard.admits("2=b,7=77");
         node.serve();
@@ -277,7 +277,7 @@ class DirectoryGuardTest {
     }
 
     @Test
-    void shouldLeaveADirectoryOfAnotherFoundingToAPersonEvenIfItHasHardlyServed() throws Exception {
+    void shouldLeaveADirectoryOfAnotherBootstrapToAPersonEvenIfItHasHardlyServed() throws Exception {
         Node node = new Node(1, "a");
         node.guard.published();
         node.guard.admits("2=b,1=f,0=f");
@@ -297,7 +297,7 @@ class DirectoryGuardTest {
         for (Node node : former) {
             meet(first, node);
         }
-        DirectoryIdFile.refound(root.resolve("a"), new MemberIdentity(CLUSTER, 1), 0xf0);
+        DirectoryIdFile.rebootstrap(root.resolve("a"), new MemberIdentity(CLUSTER, 1), 0xf0);
         Node forced = forced("a");
         Node added = new Node(4, "d");
         assertThat(meet(added, forced)).isTrue();
@@ -308,9 +308,9 @@ class DirectoryGuardTest {
             assertThat(forced.guard.isForeign(node.guard.introduction()))
                     .as("not told of its removal")
                     .isFalse();
-            assertThat(node.guard.founding()).isEqualTo(0xd0);
+            assertThat(node.guard.bootstrapId()).isEqualTo(0xd0);
         }
-        assertThat(added.guard.founding()).isEqualTo(0xf0).isEqualTo(forced.guard.founding());
+        assertThat(added.guard.bootstrapId()).isEqualTo(0xf0).isEqualTo(forced.guard.bootstrapId());
     }
 
     @Test
@@ -332,16 +332,16 @@ class DirectoryGuardTest {
     void shouldTakeANewIdAfterAnyDamageOfTheFile() throws Exception {
         meet(new Node(1, "a"), new Node(2, "b"));
         Path file = root.resolve("a").resolve(DirectoryIdFile.NAME);
-        byte[] sound = Files.readAllBytes(file);
-        for (int i = 0; i < sound.length; i += 3) {
-            byte[] damaged = sound.clone();
+        byte[] intact = Files.readAllBytes(file);
+        for (int i = 0; i < intact.length; i += 3) {
+            byte[] damaged = intact.clone();
             damaged[i] ^= 1;
             Files.write(file, damaged);
             assertThat(new Node(1, "a").guard.introduction())
                     .as("byte %s", i)
                     .isEqualTo("1=" + Long.toHexString(nextId.get() - 1));
         }
-        Files.write(file, sound);
+        Files.write(file, intact);
         assertThat(new Node(3, "a").guard.introduction()).doesNotContain("1=");
     }
 
@@ -352,7 +352,7 @@ class DirectoryGuardTest {
         assertThatThrownBy(emptied::work).isInstanceOf(RefusedDirectoryException.class);
     }
 
-    /** Member 2 has directory d0, and founding d0 if it has served. */
+    /** Member 2 has directory d0, and bootstrap d0 if it has served. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             # cluster | the survivor's IDs | served | stands down

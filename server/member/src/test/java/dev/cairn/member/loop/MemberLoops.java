@@ -51,7 +51,7 @@ public final class MemberLoops {
     public static final long ID = 7;
     public static final long TICK_MILLIS = 100;
 
-    /** What tests vary. By default the member founds a cluster alone, and its loops wake nobody. */
+    /** What tests vary. By default the member bootstraps a cluster alone, and its loops wake nobody. */
     public static final class Setup {
         public WalOptions wal = WalOptions.of(Runnable::run, WalListener.NONE);
         public LoopLimits limits = LIMITS;

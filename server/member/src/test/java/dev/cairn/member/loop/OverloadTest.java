@@ -79,7 +79,7 @@ class OverloadTest {
     private Proposals proposals;
 
     @BeforeEach
-    void found() throws IOException {
+    void bootstrap() throws IOException {
         MemberLoops.Setup setup = new MemberLoops.Setup();
         setup.wal = WalOptions.of(Runnable::run, new Stalling());
         setup.timeoutMillis = TIMEOUT_MILLIS;

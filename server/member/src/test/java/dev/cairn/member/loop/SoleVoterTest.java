@@ -65,7 +65,7 @@ class SoleVoterTest {
     private RaftLoop raft;
 
     @BeforeEach
-    void found() throws IOException {
+    void bootstrap() throws IOException {
         MemberLoops.Setup setup = new MemberLoops.Setup();
         setup.wal = WalOptions.of(Runnable::run, new WalListener() {
             @Override

@@ -62,7 +62,7 @@ class StallHandOverTest {
     }
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         for (long id = 1; id <= 3; id++) {
             cluster.add(new Member(id, List.of("http://127.0.0.1:" + id), false, "m" + id, List.of()));
         }

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 
 /** The expected texts are those that etcd 3.7.1 writes to its log and buckets. */
 class MemberFormatTest {
-    private static final Member FOUNDER =
+    private static final Member INITIAL_MEMBER =
             new Member(0x80961833613b81b4L, List.of("http://127.0.0.1:33800"), false, "default", List.of());
 
     @Test
     void shouldWriteWhatEtcdWrites() {
-        assertThat(MemberFormat.encode(FOUNDER).toStringUtf8())
+        assertThat(MemberFormat.encode(INITIAL_MEMBER).toStringUtf8())
                 .isEqualTo(
                         "{\"id\":9265619892315062708,\"peerURLs\":[\"http://127.0.0.1:33800\"],\"name\":\"default\"}");
         Member learner = new Member(1, List.of("http://a:1"), true, "", List.of("http://a:2"));
@@ -33,7 +33,7 @@ class MemberFormatTest {
         Member full = new Member(-2, List.of("http://a:1", "http://b:1"), true, "ü\"<", List.of("http://c:1"));
 
         assertThat(MemberFormat.decode(MemberFormat.encode(full))).isEqualTo(full);
-        MemberFormat.Change change = new MemberFormat.Change(FOUNDER, true);
+        MemberFormat.Change change = new MemberFormat.Change(INITIAL_MEMBER, true);
         assertThat(MemberFormat.decodeChange(MemberFormat.encodeChange(change))).isEqualTo(change);
     }
 

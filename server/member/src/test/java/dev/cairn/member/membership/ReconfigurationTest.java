@@ -41,7 +41,7 @@ class ReconfigurationTest {
     private Cluster cluster = new Cluster(new MemberIdentity(9, SELF), store);
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         cluster.add(new Member(SELF, List.of("http://h:1"), false, "self", List.of()));
     }
 

@@ -25,7 +25,7 @@ class PresenceRoundTest {
 
     private final Map<String, Presence> answers = new HashMap<>();
 
-    private static FoundingPlan plan(long member, long size, String... more) throws StartException {
+    private static BootstrapPlan plan(long member, long size, String... more) throws StartException {
         List<String> flags = new ArrayList<>(List.of(
                 "--name=m" + member,
                 "--initial-advertise-peer-urls=" + urls(member).get(0),
@@ -33,7 +33,7 @@ class PresenceRoundTest {
                         .mapToObj(i -> "m" + i + "=" + urls(i).get(0))
                         .collect(Collectors.joining(",", "--initial-cluster=", ""))));
         flags.addAll(List.of(more));
-        return FoundingPlan.of(FakeCluster.config(flags.toArray(String[]::new)));
+        return BootstrapPlan.of(FakeCluster.config(flags.toArray(String[]::new)));
     }
 
     private void answer(long at, Presence presence) throws IOException {
@@ -49,20 +49,20 @@ class PresenceRoundTest {
         return new Member(id, urls(id), false, "m" + id, List.of("http://127.0.0.1:2379"));
     }
 
-    private Outcome survey(FoundingPlan plan) {
+    private Outcome survey(BootstrapPlan plan) {
         return Objects.requireNonNull(
                 new PresenceRound(plan, (url, reply) -> reply.accept(answers.get(url))).advance());
     }
 
-    private void assertWaits(FoundingPlan plan, Obstacle obstacle) {
+    private void assertWaits(BootstrapPlan plan, Obstacle obstacle) {
         Outcome outcome = survey(plan);
         assertThat(outcome.verdict()).isEqualTo(Verdict.WAIT);
         assertThat(outcome.refusal().obstacle()).isEqualTo(obstacle);
     }
 
     @Test
-    void shouldFoundOnlyWhenEveryListedPeerIsEmptyAndHasThePlan() throws Exception {
-        FoundingPlan plan = plan(1, 3);
+    void shouldBootstrapOnlyWhenEveryListedPeerIsEmptyAndHasThePlan() throws Exception {
+        BootstrapPlan plan = plan(1, 3);
         answer(2, Presence.empty(plan(2, 3)));
         assertWaits(plan, Obstacle.PEER_IS_SILENT);
         answer(3, Presence.empty(plan(2, 3)));
@@ -70,16 +70,16 @@ class PresenceRoundTest {
         answer(3, Presence.stopped(urls(3), List.of(), ""));
         assertWaits(plan, Obstacle.PEER_HAS_DATA);
         answer(3, Presence.empty(plan(3, 3, "--initial-cluster-state=existing")));
-        assertWaits(plan, Obstacle.PEER_FOUNDS_NO_CLUSTER);
+        assertWaits(plan, Obstacle.PEER_BOOTSTRAPS_NO_CLUSTER);
         answer(3, Presence.empty(plan(3, 3, "--initial-cluster-token=other")));
         assertWaits(plan, Obstacle.LISTS_DIFFER);
 
         answer(3, Presence.empty(plan(3, 3)));
-        assertWaits(plan.allowing(false), Obstacle.FOUNDS_NO_CLUSTER);
+        assertWaits(plan.allowing(false), Obstacle.BOOTSTRAPS_NO_CLUSTER);
         assertWaits(plan(1, 5), Obstacle.LISTS_DIFFER);
         assertThat(survey(plan))
                 .isEqualTo(new Outcome(
-                        Verdict.FOUND,
+                        Verdict.BOOTSTRAP,
                         new MemberIdentity(plan.clusterId(), plan.self().id()),
                         plan.members(),
                         Refusal.NONE,
@@ -88,7 +88,7 @@ class PresenceRoundTest {
 
     @Test
     void shouldAskThePeersOfAnEarlierListUnlessTheNewOneIsTheirMajority() throws Exception {
-        FoundingPlan shrunk = plan(1, 1).after(plan(1, 3).members());
+        BootstrapPlan shrunk = plan(1, 1).after(plan(1, 3).members());
         answer(2, Presence.empty(plan(2, 3)));
         assertWaits(shrunk, Obstacle.WITNESS_IS_SILENT);
         runs(3, FakeCluster.ID, List.of(member(3)), "", true);
@@ -96,7 +96,7 @@ class PresenceRoundTest {
 
         answer(3, Presence.empty(plan(3, 3)));
         assertThat(survey(shrunk).members()).containsExactly(shrunk.self());
-        assertThat(survey(plan(1, 3).after(plan(1, 5).members())).verdict()).isEqualTo(Verdict.FOUND);
+        assertThat(survey(plan(1, 3).after(plan(1, 5).members())).verdict()).isEqualTo(Verdict.BOOTSTRAP);
     }
 
     @Test
@@ -123,18 +123,18 @@ class PresenceRoundTest {
     }
 
     @Test
-    void shouldFoundLateBesidePeersThatReportNoMembersAndHaveNotMetIt() throws Exception {
-        FoundingPlan plan = plan(1, 3);
+    void shouldBootstrapLateBesidePeersThatReportNoMembersAndHaveNotMetIt() throws Exception {
+        BootstrapPlan plan = plan(1, 3);
         String hasMet = "2=b," + Long.toHexString(plan.self().id()) + "=a";
         runs(3, plan.clusterId(), plan.members(), "3=c", false);
 
         runs(2, plan.clusterId(), List.of(), "2=b", false);
-        assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        assertThat(survey(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
         runs(2, plan.clusterId(), List.of(), hasMet, false);
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
 
         answer(2, Presence.stopped(urls(2), List.of(), "2=b"));
-        assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        assertThat(survey(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
         Member ranEtcd = plan.self().withAttributes("m1", member(1).clientUrls());
         answer(2, Presence.stopped(urls(2), List.of(ranEtcd), "2=b"));
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
@@ -145,8 +145,8 @@ class PresenceRoundTest {
     }
 
     @Test
-    void shouldFoundLateOnlyIfNoPeerCanHaveCountedItsVote() throws Exception {
-        FoundingPlan plan = plan(1, 3);
+    void shouldBootstrapLateOnlyIfNoPeerCanHaveCountedItsVote() throws Exception {
+        BootstrapPlan plan = plan(1, 3);
         runs(2, plan.clusterId(), plan.members(), "2=b", false);
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
 
@@ -159,7 +159,7 @@ class PresenceRoundTest {
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
 
         runs(3, plan.clusterId(), plan.members(), "3=c", false);
-        assertThat(survey(plan).verdict()).isEqualTo(Verdict.FOUND);
+        assertThat(survey(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
         assertThat(survey(plan).peerRuns()).isTrue();
         assertThat(survey(plan.allowing(false)).verdict()).isEqualTo(Verdict.ENTER);
     }

@@ -193,15 +193,15 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     @Test
     void shouldReadTheRecordsThatAutoJoinHasStored() throws IOException {
         copySample("founding.json");
-        RepairRecord founding = files().load();
+        RepairRecord record = files().load();
         Files.delete(directory.resolve("member/repair.json"));
         copySample("removed.json");
         RepairRecord removed = files().load();
 
-        assertThat(founding.step()).isEqualTo(Step.FOUNDING);
-        assertThat(founding.members()).extracting(Member::name).containsExactly("m2", "m1");
+        assertThat(record.step()).isEqualTo(Step.FOUNDING);
+        assertThat(record.members()).extracting(Member::name).containsExactly("m2", "m1");
         assertThat(removed.step()).isEqualTo(Step.REMOVED);
-        assertThat(List.of(founding.identity(), removed.identity()))
+        assertThat(List.of(record.identity(), removed.identity()))
                 .containsOnly(new MemberIdentity(0xad2a858118c9a1f3L, 0x2943212f5e2cf73L));
     }
 
@@ -262,7 +262,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Test
-    void shouldStartOnSoundFilesAlthoughAnEarlierReleaseHasRecordedARepair() throws Exception {
+    void shouldStartOnIntactFilesAlthoughAnEarlierReleaseHasRecordedARepair() throws Exception {
         copySample("asking.json");
         startFailure = null;
 
@@ -365,7 +365,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     }
 
     @Test
-    void shouldNotGiveUpDamagedFilesForAClusterThatWasFoundedAgain() throws Exception {
+    void shouldNotGiveUpDamagedFilesForAClusterThatWasBootstrappedAgain() throws Exception {
         for (String ids : List.of("1=a,3=f", "1=f,2=b", "7=e,0=e")) {
             fake.directoryIds = ids;
             assertThat(run(process(), 50).waitingFor()).contains("may be the only copy");

@@ -38,7 +38,7 @@ class DamageHandOverTest {
     }
 
     @BeforeEach
-    void found() {
+    void bootstrap() {
         for (long id = 1; id <= 5; id++) {
             cluster.add(new Member(id, List.of("http://127.0.0.1:" + id), false, "m" + id, List.of()));
         }

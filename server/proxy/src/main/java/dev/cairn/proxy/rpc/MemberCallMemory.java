@@ -25,7 +25,7 @@ final class MemberCallMemory implements ServerInterceptor {
             // The transport of grpc-java counts no memory.
             return listener;
         }
-        Holding held = memory.standing();
+        Holding held = memory.longLived();
         held.resize(CALL_BYTES);
         return new SimpleForwardingServerCallListener<>(listener) {
             @Override

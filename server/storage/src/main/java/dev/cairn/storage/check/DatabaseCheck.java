@@ -41,7 +41,7 @@ public final class DatabaseCheck {
             findings.at("pages", 0, file.sizeBytes());
             file.check();
             if (file.label() != 0) {
-                findings.fact(path + ": snapshot of founding " + Long.toHexString(file.label()));
+                findings.fact(path + ": snapshot of bootstrap " + Long.toHexString(file.label()));
             }
         } catch (IOException e) {
             // If the structure of the pages is damaged, checking their content is useless.

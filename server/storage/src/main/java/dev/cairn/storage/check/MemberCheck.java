@@ -72,8 +72,8 @@ public final class MemberCheck {
                 ? DatabaseCheck.run(database.get(), findings).orElse(null)
                 : null;
         if (member.hasStore()) {
-            StoreInspection.Result sound = store();
-            return sound == null ? null : sound.applied();
+            StoreInspection.Result intact = store();
+            return intact == null ? null : intact.applied();
         }
         if (database.isEmpty()) {
             findings.problem("neither a store (" + member.lmdb() + ") nor a database ("

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Checks that a founding member advertises the peer URLs that it has in the initial cluster. Stateless; a comparison
+ * Checks that an initial member advertises the peer URLs that it has in the initial cluster. Stateless; a comparison
  * may block.
  */
 public final class AdvertisedUrls {

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says that the backups of a founding follow those in another directory. It is the name of an empty file among the
+ * Says that the backups of a bootstrap follow those in another directory. It is the name of an empty file among the
  * segments, so a listing shows it. Links decide which directories a path selects. They never choose between two
  * clusters, and never decide what is removed. Immutable.
  *
@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * @param revision that of the new cluster at that time; 0 for {@link Kind#CONTINUES}
  */
 public record BackupLink(Kind kind, String directory, Instant time, long revision) {
-    /** How a founding relates to the cluster of the other directory. */
+    /** How a bootstrap relates to the cluster of the other directory. */
     public enum Kind {
-        /** It is that cluster, which wrote there before it had its present founding ID. */
+        /** It is that cluster, which wrote there before it had its present bootstrap ID. */
         CONTINUES,
         /** It was made from that cluster's data, and may be a clone. */
         RESTORED,
@@ -45,12 +45,12 @@ public record BackupLink(Kind kind, String directory, Instant time, long revisio
     private static final Pattern NAME =
             Pattern.compile("continues-" + DIRECTORY + "|(restored|forced)-" + DIRECTORY + "-(\\d{1,15})-(\\d{1,18})");
 
-    /** The name of the directory with the backups of a founding. */
-    public static String directoryOf(long cluster, long founding) {
-        return String.format("%016x-%016x", cluster, founding);
+    /** The name of the directory with the backups of a bootstrap. */
+    public static String directoryOf(long cluster, long bootstrapId) {
+        return String.format("%016x-%016x", cluster, bootstrapId);
     }
 
-    /** The name of the directory that a cluster without a founding ID has written. */
+    /** The name of the directory that a cluster without a bootstrap ID has written. */
     public static String directoryOf(long cluster) {
         return String.format("%016x", cluster);
     }

@@ -70,12 +70,12 @@ final class ForeignLog {
      */
     static Optional<String> besideDatabase(Path wal, Path snap, SnapshotMetadata start, long lastIndex, long applied)
             throws IOException {
-        // Only a restore saves a snapshot in the term of the founding entries.
-        SnapshotMetadata place = new SnapshotMetadata(ConfState.EMPTY, applied, FoundingLog.TERM);
+        // Only a restore saves a snapshot in the term of the bootstrap entries.
+        SnapshotMetadata place = new SnapshotMetadata(ConfState.EMPTY, applied, BootstrapLog.TERM);
         if (applied > 0 && !new SnapStore(snap).load(place).data().isEmpty()) {
             Path usual = snap.resolveSibling("wal");
             boolean hasOwnLog = WalDirectory.exists(usual) && !Files.isSameFile(usual, wal);
-            boolean isOfThisOrEarlierRestore = start.term() == FoundingLog.TERM && start.index() == applied;
+            boolean isOfThisOrEarlierRestore = start.term() == BootstrapLog.TERM && start.index() == applied;
             if (!isOfThisOrEarlierRestore
                     || (lastIndex > applied && (hasOwnLog || DirectoryIdFile.storedIds(wal) != null))) {
                 return Optional.of(Pairing.refusal(wal, snap));

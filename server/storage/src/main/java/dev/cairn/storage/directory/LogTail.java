@@ -28,7 +28,7 @@ public final class LogTail implements EntrySink {
     private final SnapshotMetadata start;
     private SnapshotMetadata before;
     private long bytes;
-    private long founder;
+    private long initialMember;
 
     /** Keeps no applied entries. */
     public LogTail(SnapshotMetadata start, AppliedState applied) {
@@ -56,7 +56,7 @@ public final class LogTail implements EntrySink {
     @Override
     public void entry(Entry entry) {
         if (entry.index() == 1) {
-            founder = FoundingLog.founder(entry);
+            initialMember = BootstrapLog.initialMember(entry);
         }
         while (!entries.isEmpty() && entries.getLast().index() >= entry.index()) {
             bytes -= size(entries.removeLast());
@@ -101,7 +101,7 @@ public final class LogTail implements EntrySink {
     public Optional<String> mismatch(Path wal, long writer, Cluster.View stored, long appliedIndex) {
         // A member that joins applies the entries before its own addition, and may end among them.
         IdSet voters = start.confState().voters();
-        long earliest = voters.isEmpty() ? founder : voters.get(0);
+        long earliest = voters.isEmpty() ? initialMember : voters.get(0);
         // The record of etcdctl 3.4 names no voters, and its restore leaves the former members in the database.
         boolean unverifiable = isJustRestored(appliedIndex) && voters.isEmpty();
         if (appliedIndex == 0 || unverifiable || stored.knows(writer) || stored.knows(earliest)) {
@@ -114,10 +114,10 @@ public final class LogTail implements EntrySink {
 
     /**
      * Whether a restore has written the log, and the store has applied nothing since. Only a restore records a
-     * snapshot in the term of the founding entries.
+     * snapshot in the term of the bootstrap entries.
      */
     boolean isJustRestored(long appliedIndex) {
-        return start.term() == FoundingLog.TERM && appliedIndex == start.index();
+        return start.term() == BootstrapLog.TERM && appliedIndex == start.index();
     }
 
     /** The place of the entry before the first one that is kept. */

@@ -217,7 +217,7 @@ public final class RestoredDirectory {
         Directories.createPrivate(snap);
         List<Member> members = cluster.members();
         long index = members.size();
-        long term = FoundingLog.TERM;
+        long term = BootstrapLog.TERM;
         Path scratch = unfinished.resolve("scratch");
         Directories.createPrivate(scratch);
         long bytes;
@@ -246,7 +246,7 @@ public final class RestoredDirectory {
         // Every member has voted for the first one, as in a directory made by etcd's tool.
         HardState state = new HardState(term, members.get(0).id(), index);
         try (WalWriter wal = WalWriter.create(
-                log, metadata, FoundingLog.entries(members), state, WalOptions.of(Runnable::run, WalListener.NONE))) {
+                log, metadata, BootstrapLog.entries(members), state, WalOptions.of(Runnable::run, WalListener.NONE))) {
             wal.saveSnapshot(place);
         }
         content.addTo(log);

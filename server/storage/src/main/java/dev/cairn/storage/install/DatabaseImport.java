@@ -57,7 +57,7 @@ public final class DatabaseImport {
     private static final byte[] CONFIGURATION = "confState".getBytes(US_ASCII);
 
     /** The term of a cluster that has not had a leader yet. */
-    private static final long FOUNDING_TERM = 1;
+    private static final long BOOTSTRAP_TERM = 1;
 
     private final Path database;
     private final BoltFile file;
@@ -115,7 +115,7 @@ public final class DatabaseImport {
             BoltBucket bucket = file.root().bucket(table.bucket());
             if (table == Table.CLUSTER && hasEtcdApplied(term)) {
                 importWithSuspendedQuotas(bucket);
-            } else if (table == Table.LEASE && (term <= FOUNDING_TERM || hasEtcdApplied(term))) {
+            } else if (table == Table.LEASE && (term <= BOOTSTRAP_TERM || hasEtcdApplied(term))) {
                 each(bucket, (key, value) -> loader.pair(table, key, LeaseFormat.imported(value)));
             } else if (table != Table.MEMBERS && table != Table.MEMBERS_REMOVED) {
                 each(bucket, (key, value) -> loader.pair(table, key, value));
@@ -144,9 +144,9 @@ public final class DatabaseImport {
         return applied;
     }
 
-    /** etcd's restore tool also commits to the file, but leaves the term of the founding entries. */
+    /** etcd's restore tool also commits to the file, but leaves the term of the bootstrap entries. */
     private boolean hasEtcdApplied(long term) {
-        return file.isWrittenByBbolt() && term > FOUNDING_TERM;
+        return file.isWrittenByBbolt() && term > BOOTSTRAP_TERM;
     }
 
     private void importWithSuspendedQuotas(@Nullable BoltBucket cluster) throws IOException {

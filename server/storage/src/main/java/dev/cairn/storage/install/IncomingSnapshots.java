@@ -228,17 +228,17 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         synchronized (importing) {
             Path directory = staging.create();
             StoreReplacement store = null;
-            boolean sound = false;
+            boolean intact = false;
             try {
                 DatabaseImport.run(database, staging.options(directory), snapshot);
                 store = StoreReplacement.open(staging.options(directory));
                 check(database, store, snapshot.metadata());
-                sound = true;
+                intact = true;
                 return new Prepared(store, directory);
             } catch (IllegalStateException | IllegalArgumentException | UncheckedIOException e) {
                 throw new IOException("invalid database " + database + ": " + e.getMessage(), e);
             } finally {
-                if (!sound) {
+                if (!intact) {
                     if (store != null) {
                         store.close();
                     }

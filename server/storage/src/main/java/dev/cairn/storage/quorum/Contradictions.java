@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Finds directories that have one cluster ID, but not one history: one of them was emptied, restored, or founded again.
- * Their positions cannot be compared. The IDs show that for this server's directories, the content also for etcd's.
- * Stateless.
+ * Finds directories that have one cluster ID, but not one history: one of them was emptied, restored, or bootstrapped
+ * again. Their positions cannot be compared. The IDs show that for this server's directories, the content also for
+ * etcd's. Stateless.
  */
 final class Contradictions {
     private Contradictions() {}
@@ -23,7 +23,7 @@ final class Contradictions {
         for (int i = 0; i < survivors.size(); i++) {
             for (Survivor two : survivors.subList(i + 1, survivors.size())) {
                 Survivor one = survivors.get(i);
-                ofFoundings(one, two)
+                ofBootstrapIds(one, two)
                         .or(() -> ofDirectories(one, two))
                         .or(() -> ofDirectories(two, one))
                         .or(() -> ofLogs(one, two))
@@ -36,11 +36,11 @@ final class Contradictions {
         return found;
     }
 
-    private static Optional<String> ofFoundings(Survivor one, Survivor two) {
+    private static Optional<String> ofBootstrapIds(Survivor one, Survivor two) {
         DirectoryIds ours = one.ids().orElse(null);
         return two.ids()
                 .filter(theirs -> ours != null && ours.isForeignTo(theirs))
-                .map(theirs -> one.dataDir() + " and " + two.dataDir() + " are of different foundings");
+                .map(theirs -> one.dataDir() + " and " + two.dataDir() + " are of different bootstraps");
     }
 
     private static Optional<String> ofDirectories(Survivor witness, Survivor other) {

@@ -92,12 +92,12 @@ public final class DirectoryInspection {
             return database(database.get());
         }
         FirstProblem findings = new FirstProblem();
-        StoreInspection.Result sound = MemberCheck.store(member, findings);
-        if (sound == null || findings.found) {
+        StoreInspection.Result intact = MemberCheck.store(member, findings);
+        if (intact == null || findings.found) {
             return null;
         }
         try (MvccStore store = member.openStore()) {
-            return content(sound.applied(), sound.revision(), sound.keys(), store, null);
+            return content(intact.applied(), intact.revision(), intact.keys(), store, null);
         }
     }
 
@@ -207,10 +207,10 @@ public final class DirectoryInspection {
     }
 
     private void logProblem(String what) {
-        boolean storeIsSound = problems.isEmpty();
+        boolean storeIsIntact = problems.isEmpty();
         problems.add(what);
-        if (storeIsSound) {
-            problems.add("the store is sound; --without-log uses it alone, and loses the entries after it");
+        if (storeIsIntact) {
+            problems.add("the store is intact; --without-log uses it alone, and loses the entries after it");
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.cairn.storage.quorum;
 
 import dev.cairn.raft.message.Entry;
-import dev.cairn.storage.directory.FoundingLog;
+import dev.cairn.storage.directory.BootstrapLog;
 import dev.cairn.wal.EntrySink;
 import java.util.Arrays;
 import java.util.OptionalLong;
@@ -30,8 +30,8 @@ public final class EntryDigests implements EntrySink {
             checksums = Arrays.copyOf(checksums, 2 * at);
         }
         CRC32C crc = new CRC32C();
-        // Each founder derives its first entries from its own flags, in which the names may differ.
-        if (entry.term() != FoundingLog.TERM) {
+        // Each initial member derives its first entries from its own flags, in which the names may differ.
+        if (entry.term() != BootstrapLog.TERM) {
             crc.update(entry.data().asReadOnlyByteBuffer());
         }
         terms[at] = entry.term();

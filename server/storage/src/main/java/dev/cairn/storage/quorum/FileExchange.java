@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A separate log is exchanged in the same way within its own directory. Neither directory is renamed: it may be a
- * mount point, and a server that finds no {@code member} would found an empty cluster. If {@code member/wal} is a mount
- * point or a link, the record names it {@code wal/.}, because the mounts may differ at the next attempt.
+ * mount point, and a server that finds no {@code member} would bootstrap an empty cluster. If {@code member/wal} is a
+ * mount point or a link, the record names it {@code wal/.}, because the mounts may differ at the next attempt.
  *
  * <p><b>Crash.</b> Before the commit record exists, a server finds the old files. While it exists, no server starts,
  * and {@link #finish} continues from any step.

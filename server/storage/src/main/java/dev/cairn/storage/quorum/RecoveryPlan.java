@@ -32,7 +32,8 @@ public record RecoveryPlan(Survivor chosen, List<Survivor> survivors) {
         List<String> contradictions = Contradictions.among(survivors);
         if (!contradictions.isEmpty()) {
             throw new StartException("the directories contradict each other: " + String.join("; ", contradictions)
-                    + ". One was emptied, restored or founded again, so their positions say nothing. Compare revision"
+                    + ". One was emptied, restored or bootstrapped again, so their positions say nothing."
+                    + " Compare revision"
                     + " and keys above, and give only directories with the data that you want");
         }
         Optional<Survivor> newest = survivors.stream()

@@ -19,9 +19,9 @@ import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.directory.BootstrapLog;
 import dev.cairn.storage.directory.EtcdDirectory;
 import dev.cairn.storage.directory.ForceNewCluster;
-import dev.cairn.storage.directory.FoundingLog;
 import dev.cairn.storage.directory.LogTail;
 import dev.cairn.storage.directory.Pairing;
 import dev.cairn.storage.install.StoreRecovery;
@@ -47,8 +47,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Opens the log and the store of a member. Used once, by the thread that starts the member.
  *
- * <p><b>Founding.</b> The log begins with one configuration change per founding member. They are committed without a
- * leader, because every founding member writes the same ones.
+ * <p><b>Bootstrap.</b> The log begins with one configuration change per initial member. They are committed without a
+ * leader, because every initial member writes the same ones.
  *
  * <p><b>Restarting.</b> The store knows the last entry that it contains durably. Entries up to that one are not
  * replayed ({@link LogTail} keeps some of them for followers that lag), and no later one is skipped. So the log must
@@ -103,16 +103,16 @@ public final class Recovery {
     /**
      * Creates the store and the log of a new member.
      *
-     * @param founders the members of the cluster that is founded; empty if the member joins one
+     * @param initialMembers the members of the cluster that is bootstrapped; empty if the member joins one
      */
-    public RecoveredState create(MemberIdentity identity, List<Member> founders) throws IOException {
+    public RecoveredState create(MemberIdentity identity, List<Member> initialMembers) throws IOException {
         // The store is created first: a store without a log is only an incomplete start, but a log without a store
         // means that the member has lost its data.
         MvccStore store = MvccStore.open(storeOptions);
         try {
-            List<Entry> entries = FoundingLog.entries(founders);
+            List<Entry> entries = BootstrapLog.entries(initialMembers);
             HardState hardState =
-                    founders.isEmpty() ? HardState.EMPTY : new HardState(FoundingLog.TERM, 0, entries.size());
+                    initialMembers.isEmpty() ? HardState.EMPTY : new HardState(BootstrapLog.TERM, 0, entries.size());
             pairing.dissolve();
             WalWriter writer = createLog(identity, entries, hardState);
             recordStart(writer);
@@ -120,7 +120,7 @@ public final class Recovery {
             storage.append(entries);
             storage.setHardState(hardState);
             return new RecoveredState(
-                    identity, wal, writer, hardState, storage, store, snapshots, 0, founders.size() == 1);
+                    identity, wal, writer, hardState, storage, store, snapshots, 0, initialMembers.size() == 1);
         } catch (IOException | RuntimeException e) {
             store.close();
             throw e;
@@ -271,9 +271,9 @@ public final class Recovery {
             long revision = store.currentRevision();
             if (config.forceNewClusterBumpsRevision()) {
                 // No entry makes more than one revision.
-                raisedRevision = ForcedFounding.revisionAbove(revision + unapplied.size());
+                raisedRevision = ForcedBootstrap.revisionAbove(revision + unapplied.size());
             }
-            new ForcedFounding(wal)
+            new ForcedBootstrap(wal)
                     .begin(identity, ForceNewCluster.members(members, unapplied), Math.max(revision, raisedRevision));
         }
         forced.forEach(tail::entry);

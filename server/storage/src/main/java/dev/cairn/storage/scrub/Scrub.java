@@ -106,7 +106,7 @@ public final class Scrub implements Duty {
     }
 
     /**
-     * Why the store must not be sent to another member now; null if a recent pass has found it sound. A damaged store
+     * Why the store must not be sent to another member now; null if a recent pass has found it intact. A damaged store
      * could not be sent. Starts an urgent pass if there is no recent one, also without an interval.
      */
     public @Nullable String copyRefusal() {

@@ -61,14 +61,14 @@ public final class DatabaseExport {
         return write(store::image, 0, file, Digests.sha256(), progress);
     }
 
-    /** A snapshot that is labelled with the founding ID of its cluster. It fails if the store needs the room. */
-    public static Written writeBackup(StoreExports store, long founding, Path file, Progress progress)
+    /** A snapshot that is labelled with the bootstrap ID of its cluster. It fails if the store needs the room. */
+    public static Written writeBackup(StoreExports store, long bootstrapId, Path file, Progress progress)
             throws IOException {
-        return write(store::imageForBackup, founding, file, Digests.sha256(), progress);
+        return write(store::imageForBackup, bootstrapId, file, Digests.sha256(), progress);
     }
 
     private static Written write(
-            Supplier<StoreImage> images, long founding, Path file, @Nullable MessageDigest digest, Progress progress)
+            Supplier<StoreImage> images, long bootstrapId, Path file, @Nullable MessageDigest digest, Progress progress)
             throws IOException {
         try (FileChannel channel = RegularFiles.openPrivate(
                         file,
@@ -79,7 +79,7 @@ public final class DatabaseExport {
             progress.begun();
             // The member and cluster IDs do not affect the version.
             Cluster.View members = new Cluster(new MemberIdentity(0, 0), new ImageTables(image)).view();
-            DatabaseSource database = DatabaseSource.forBackup(image, members.storageVersion(), founding);
+            DatabaseSource database = DatabaseSource.forBackup(image, members.storageVersion(), bootstrapId);
             boolean planned = false;
             while (!planned) {
                 planned = database.plan();

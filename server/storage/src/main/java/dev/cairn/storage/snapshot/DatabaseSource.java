@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class DatabaseSource implements AutoCloseable {
     private final StoreImage image;
     private final List<StoreImage.Bucket> buckets;
-    private final long founding;
+    private final long bootstrapId;
     private final BoltPlan plan = new BoltPlan(BoltFormat.DEFAULT_PAGE_BYTES);
     private final PendingBytes pending = new PendingBytes();
     private int bucket;
@@ -41,13 +41,13 @@ final class DatabaseSource implements AutoCloseable {
      *
      * @param storageVersion the etcd version of the storage schema, such as {@code 3.7.0}. Empty while the cluster has
      *     none; the file then contains no version, as in etcd.
-     * @param founding the founding ID of the cluster, which becomes the label of the file; 0 for none
+     * @param bootstrapId the bootstrap ID of the cluster, which becomes the label of the file; 0 for none
      */
-    static DatabaseSource forBackup(StoreImage image, String storageVersion, long founding) {
+    static DatabaseSource forBackup(StoreImage image, String storageVersion, long bootstrapId) {
         List<StoreImage.Bucket> buckets = image.buckets().stream()
                 .map(at -> at.name().equals(Table.CLUSTER.bucket()) ? withSuspendedQuotas(at) : at)
                 .toList();
-        return new DatabaseSource(image, buckets, storageVersion, founding);
+        return new DatabaseSource(image, buckets, storageVersion, bootstrapId);
     }
 
     /** A database for another member of the same cluster. Its quotas stay in force. */
@@ -55,8 +55,8 @@ final class DatabaseSource implements AutoCloseable {
         return new DatabaseSource(image, image.buckets(), storageVersion, 0);
     }
 
-    private DatabaseSource(StoreImage image, List<StoreImage.Bucket> content, String storageVersion, long founding) {
-        this.founding = founding;
+    private DatabaseSource(StoreImage image, List<StoreImage.Bucket> content, String storageVersion, long bootstrapId) {
+        this.bootstrapId = bootstrapId;
         this.image = image;
         this.buckets = content.stream()
                 .map(at -> at.name().equals("meta") && !storageVersion.isEmpty()
@@ -197,7 +197,7 @@ final class DatabaseSource implements AutoCloseable {
         try {
             BoltWriter open = writer;
             if (open == null) {
-                open = new BoltWriter(pending, plan, founding);
+                open = new BoltWriter(pending, plan, bootstrapId);
                 writer = open;
             }
             BoltWriter out = open;

@@ -41,7 +41,7 @@ final class SnapshotStream implements AutoCloseable {
 
     private final StoreExports store;
     private final String storageVersion;
-    private final long founding;
+    private final long bootstrapId;
     private final ServerCallStreamObserver<SnapshotResponse> call;
     private final MessageDigest digest;
     private final long startedNanos = System.nanoTime();
@@ -57,10 +57,13 @@ final class SnapshotStream implements AutoCloseable {
     private volatile boolean closed;
 
     SnapshotStream(
-            StoreExports store, String storageVersion, long founding, ServerCallStreamObserver<SnapshotResponse> call) {
+            StoreExports store,
+            String storageVersion,
+            long bootstrapId,
+            ServerCallStreamObserver<SnapshotResponse> call) {
         this.store = store;
         this.storageVersion = storageVersion;
-        this.founding = founding;
+        this.bootstrapId = bootstrapId;
         this.call = call;
         this.digest = Digests.sha256();
     }
@@ -82,7 +85,7 @@ final class SnapshotStream implements AutoCloseable {
     private Progress slice() {
         DatabaseSource open = source;
         if (open == null) {
-            open = DatabaseSource.forBackup(store.image(), storageVersion, founding);
+            open = DatabaseSource.forBackup(store.image(), storageVersion, bootstrapId);
             source = open;
         }
         long end = System.nanoTime() + SLICE_NANOS;

@@ -34,7 +34,7 @@ public final class SnapshotStreams {
 
     private final SharedStore store;
     private final Supplier<String> storageVersion;
-    private final LongSupplier founding;
+    private final LongSupplier bootstrapId;
     private final Executor executor;
     private final LongConsumer meter;
     private final Object lock = new Object();
@@ -44,19 +44,19 @@ public final class SnapshotStreams {
 
     /**
      * @param storageVersion returns the current etcd version of the storage schema
-     * @param founding returns the founding ID of the cluster; 0 for none
+     * @param bootstrapId returns the bootstrap ID of the cluster; 0 for none
      * @param executor has one thread
      * @param meter receives the duration of each finished backup in nanoseconds
      */
     public SnapshotStreams(
             SharedStore store,
             Supplier<String> storageVersion,
-            LongSupplier founding,
+            LongSupplier bootstrapId,
             Executor executor,
             LongConsumer meter) {
         this.store = store;
         this.storageVersion = storageVersion;
-        this.founding = founding;
+        this.bootstrapId = bootstrapId;
         this.executor = executor;
         this.meter = meter;
     }
@@ -67,7 +67,7 @@ public final class SnapshotStreams {
             call.onError(EtcdError.TOO_MANY_REQUESTS.asException());
             return;
         }
-        Turn turn = new Turn(new SnapshotStream(store, storageVersion.get(), founding.getAsLong(), call));
+        Turn turn = new Turn(new SnapshotStream(store, storageVersion.get(), bootstrapId.getAsLong(), call));
         call.setOnReadyThreshold(WAITING_BYTES_MAX);
         call.setOnReadyHandler(turn::want);
         call.setOnCancelHandler(() -> {

@@ -134,10 +134,10 @@ class DatabaseImportTest {
     void shouldRefuseDamagedFiles() throws Exception {
         long seed = Seed.choose();
         Random random = new Random(seed);
-        byte[] sound = Files.readAllBytes(Databases.member(40, 300).write(directory.resolve("sound")));
+        byte[] intact = Files.readAllBytes(Databases.member(40, 300).write(directory.resolve("intact")));
         Path file = directory.resolve("damaged");
         for (int round = 0; round < 60; round++) {
-            byte[] damaged = sound.clone();
+            byte[] damaged = intact.clone();
             for (int i = 1 + random.nextInt(4); i > 0; i--) {
                 damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
             }

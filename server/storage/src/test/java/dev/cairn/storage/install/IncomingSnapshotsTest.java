@@ -149,14 +149,14 @@ class IncomingSnapshotsTest {
 
     @Test
     void shouldRemoveInvalidDatabases() throws Exception {
-        byte[] sound = database(255);
-        assertThatThrownBy(receive(256, 3, sound)::commit)
+        byte[] intact = database(255);
+        assertThatThrownBy(receive(256, 3, intact)::commit)
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("applied index 255");
-        assertThatThrownBy(receive(255, 4, sound)::commit)
+        assertThatThrownBy(receive(255, 4, intact)::commit)
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("and term 3");
-        byte[] cut = Arrays.copyOf(sound, sound.length / 2);
+        byte[] cut = Arrays.copyOf(intact, intact.length / 2);
         assertThatThrownBy(receive(255, 3, cut)::commit).isInstanceOf(IOException.class);
         Path file = directory.resolve("no-members");
         Databases.member(255, 10).remove("members", "11").write(file);
@@ -166,7 +166,7 @@ class IncomingSnapshotsTest {
         Path lease = directory.resolve("lease");
         Databases.member(255, 10).put("lease", "12345678", new byte[] {1, 2, 3}).write(lease);
         assertThatThrownBy(receive(255, 3, Files.readAllBytes(lease))::commit).isInstanceOf(IOException.class);
-        receive(255, 3, sound).abort();
+        receive(255, 3, intact).abort();
         assertThat(left()).isEmpty();
     }
 

@@ -83,7 +83,7 @@ class RecoveryPlanTest {
                 "1=a,2=b     | 2=bb    | m1 knows member 2 by another directory than m2",
                 "1=aa        | 2=b,1=a | m2 knows member 1 by another directory than m1",
                 "1=a,2=b     | -       | m1 knows member 2 by another directory than m2",
-                "1=a,0=a     | 2=b,0=b | are of different foundings"
+                "1=a,0=a     | 2=b,0=b | are of different bootstraps"
             })
     void shouldRefuseDirectoriesWhoseIdsContradictEachOther(String first, String second, String reason) {
         assertRefused(withIds(1, first, true), withIds(2, second, true), reason);

@@ -26,8 +26,8 @@ import dev.cairn.proto.etcdserverpb.RequestHeader;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.HardState;
+import dev.cairn.storage.directory.BootstrapLog;
 import dev.cairn.storage.directory.EtcdExport;
-import dev.cairn.storage.directory.FoundingLog;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.directory.StoppedMember;
@@ -70,7 +70,7 @@ class RestartTest {
 
     private boolean copyFails;
 
-    /** Founds or restarts a member of {@link #THREE}. */
+    /** Bootstraps or restarts a member of {@link #THREE}. */
     private RecoveredState open(long id, String data, String log, boolean forced, String... more) throws Exception {
         List<String> flags = new ArrayList<>(List.of(
                 "--data-dir=" + temp.resolve(data), "--wal-dir=" + temp.resolve(log), "--force-new-cluster=" + forced));
@@ -103,11 +103,11 @@ class RestartTest {
         state.wal().close();
     }
 
-    /** Runs a member until it has applied one entry after the founding, and saves a snapshot. */
+    /** Runs a member until it has applied one entry after the bootstrap, and saves a snapshot. */
     private void run(long id, String data, String log) throws Exception {
         RecoveredState state = open(id, data, log, false);
         if (state.store().appliedState().index() == 0) {
-            LogReplay.apply(state.store(), FoundingLog.entries(THREE), false);
+            LogReplay.apply(state.store(), BootstrapLog.entries(THREE), false);
         }
         List<Entry> entries = List.of(new Entry(2, 4, EntryType.NORMAL, ByteString.EMPTY));
         state.wal().append(entries, new HardState(2, 1, 4));
@@ -118,7 +118,7 @@ class RestartTest {
         close(state);
     }
 
-    /** Restores with the flags of the founding, and without {@code --wal-dir}. */
+    /** Restores with the flags of the bootstrap, and without {@code --wal-dir}. */
     private void restore(String data) throws Exception {
         Directories.deleteTree(temp.resolve(data));
         try (DatabaseFile content = DatabaseFile.open(temp.resolve("snapshot"), false, WorkProgress.UNSEEN)) {
@@ -188,7 +188,7 @@ class RestartTest {
         restore("data");
         Directories.deleteTree(temp.resolve("data/member/wal"));
         Path ids = temp.resolve("log").resolve(DirectoryIdFile.NAME);
-        DirectoryIdFile.refound(temp.resolve("log"), new MemberIdentity(7, 1), 0xd1);
+        DirectoryIdFile.rebootstrap(temp.resolve("log"), new MemberIdentity(7, 1), 0xd1);
         assertRefused("data", "log");
 
         // These are now the files of an etcd that has ended before its first commit.

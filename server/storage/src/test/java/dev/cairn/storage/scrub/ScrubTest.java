@@ -26,7 +26,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The schedule of the scrub and of the check of pages, on a virtual clock. The file of the store has no sound page. */
+/**
+ * The schedule of the scrub and of the check of pages, on a virtual clock. The file of the store has no intact page.
+ */
 class ScrubTest {
     private static final Duration DAY = Duration.ofDays(1);
 

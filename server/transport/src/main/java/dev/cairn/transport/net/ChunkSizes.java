@@ -19,7 +19,7 @@ final class ChunkSizes {
     private static final int EXCESS_BYTES_MAX = 16 << 10;
 
     enum Verdict {
-        SOUND,
+        VALID,
         INCOMPLETE,
         MALFORMED
     }
@@ -30,7 +30,7 @@ final class ChunkSizes {
     /** Checks the line at the start of the buffer, if one is due. Consumes nothing. */
     Verdict check(ByteBuf in) {
         if (bytesBeforeLine > 0) {
-            return Verdict.SOUND;
+            return Verdict.VALID;
         }
         int length = in.bytesBefore(Math.min(in.readableBytes(), LINE_BYTES_MAX), (byte) '\n') + 1;
         if (length == 0) {
@@ -44,7 +44,7 @@ final class ChunkSizes {
         excessBytes = Math.max(0, excessBytes + length - FRAMING_BYTES - 2 * size);
         // Only trailers follow the last chunk.
         bytesBeforeLine = size == 0 ? Long.MAX_VALUE : length + size + "\r\n".length();
-        return excessBytes > EXCESS_BYTES_MAX ? Verdict.MALFORMED : Verdict.SOUND;
+        return excessBytes > EXCESS_BYTES_MAX ? Verdict.MALFORMED : Verdict.VALID;
     }
 
     /** The decoder has consumed this many bytes. */

@@ -103,7 +103,7 @@ final class Http1Codec extends CombinedChannelDuplexHandler<HttpRequestDecoder, 
         @Override
         protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) throws Exception {
             ChunkSizes body = chunks;
-            ChunkSizes.Verdict verdict = failed || body == null ? ChunkSizes.Verdict.SOUND : body.check(in);
+            ChunkSizes.Verdict verdict = failed || body == null ? ChunkSizes.Verdict.VALID : body.check(in);
             if (verdict == ChunkSizes.Verdict.INCOMPLETE) {
                 return;
             }

@@ -45,7 +45,7 @@ public final class HttpListeners {
      * The response to GET /members during bootstrap. New members ask each other whether a cluster already exists. If
      * they start at the same time, each would otherwise wait for the other members until its time limit.
      */
-    private static final FirstBytesHandler.EarlyRequest FOUNDING = new FirstBytesHandler.EarlyRequest(
+    private static final FirstBytesHandler.EarlyRequest BOOTSTRAPPING = new FirstBytesHandler.EarlyRequest(
             "GET /members HTTP/1.".getBytes(StandardCharsets.US_ASCII),
             after -> Http1Handler.install(
                     after,
@@ -120,7 +120,7 @@ public final class HttpListeners {
      * Binds one address for other members. See the other {@code bind}. {@code tls} is used if the URL requires it.
      *
      * @param addresses checks certificates against the peer's address; null for no check
-     * @param founding whether this member bootstraps a new cluster; requests for the members are then answered before
+     * @param bootstraps whether this member bootstraps a new cluster; requests for the members are then answered before
      *     {@link #serve}
      */
     public SocketAddress bindForPeers(
@@ -130,9 +130,9 @@ public final class HttpListeners {
             @Nullable ServerTls tls,
             @Nullable CertificateAddress addresses,
             Supplier<@Nullable ChannelHandler> inParts,
-            boolean founding)
+            boolean bootstraps)
             throws IOException {
-        ServingGate handshakes = founding ? ServingGate.opened() : gate;
+        ServingGate handshakes = bootstraps ? ServingGate.opened() : gate;
         UnaryOperator<ChannelHandler> front = !url.tls() || tls == null
                 ? null
                 : next -> new TlsHandshakeGate(
@@ -140,7 +140,13 @@ public final class HttpListeners {
                         new TlsHandshakeGate.Listener(tls, List.of("http/1.1"), addresses, loops, PEERS),
                         next);
         return bind(
-                url, ConnectionLimit.Use.OPERATION, handler, bodyBytesMax, front, inParts, founding ? FOUNDING : null);
+                url,
+                ConnectionLimit.Use.OPERATION,
+                handler,
+                bodyBytesMax,
+                front,
+                inParts,
+                bootstraps ? BOOTSTRAPPING : null);
     }
 
     /**

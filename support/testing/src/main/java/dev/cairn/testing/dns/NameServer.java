@@ -40,7 +40,7 @@ public final class NameServer implements AutoCloseable {
 
     /** How the server treats a query. */
     public enum Conduct {
-        SOUND,
+        HEALTHY,
         /** It answers just within the shortest timeout that a resolver can have. */
         SLOW,
         SILENT,
@@ -57,7 +57,7 @@ public final class NameServer implements AutoCloseable {
     private final DatagramSocket socket;
     private final ServerSocket listener = new ServerSocket();
     private volatile boolean dropsUdp;
-    private volatile Function<String, Conduct> conducts = name -> Conduct.SOUND;
+    private volatile Function<String, Conduct> conducts = name -> Conduct.HEALTHY;
 
     /** @throws IOException when the address is in use, or the process may not bind the port */
     public NameServer(InetSocketAddress address) throws IOException {

@@ -212,12 +212,12 @@ class LinearizabilityTest {
     void shouldClassifyRandomHistories() {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
-            List<Operation> sound = RandomHistory.of(random, 60);
-            Linearizability.Verdict verdict = Linearizability.check(sound, List.of());
+            List<Operation> valid = RandomHistory.of(random, 60);
+            Linearizability.Verdict verdict = Linearizability.check(valid, List.of());
             assertThat(verdict.violation()).as("seed %s", seed).isNull();
 
-            List<Operation> unsound = RandomHistory.withLateRead(sound);
-            assertThat(Linearizability.check(unsound, List.of()).violation())
+            List<Operation> invalid = RandomHistory.withLateRead(valid);
+            assertThat(Linearizability.check(invalid, List.of()).violation())
                     .as("late read of seed %s", seed)
                     .startsWith("not linearizable");
         }

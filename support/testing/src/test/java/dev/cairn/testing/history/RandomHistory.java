@@ -50,9 +50,9 @@ final class RandomHistory {
     }
 
     /** Returns the same history with an additional read that misses the last write. */
-    static List<Operation> withLateRead(List<Operation> sound) {
-        List<Operation> history = new ArrayList<>(sound);
-        Operation last = sound.get(sound.size() - 1);
+    static List<Operation> withLateRead(List<Operation> valid) {
+        List<Operation> history = new ArrayList<>(valid);
+        Operation last = valid.get(valid.size() - 1);
         Response newest = last.response();
         if (newest == null) {
             throw new IllegalArgumentException("the last one was answered");

@@ -16,22 +16,22 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Forced starts of one member. */
 @Timeout(60)
-class ForcedFoundingTest {
+class ForcedBootstrapTest {
     private static final MemberIdentity IDENTITY = new MemberIdentity(0xc1, 1);
 
     @TempDir
     Path log;
 
-    /** Returns the founding ID afterwards; 0 for none. */
+    /** Returns the bootstrap ID afterwards; 0 for none. */
     private long force() throws IOException {
-        new ForcedFounding(log).begin(IDENTITY, List.of(), 7);
+        new ForcedBootstrap(log).begin(IDENTITY, List.of(), 7);
         DirectoryIdFile.Content content = DirectoryIdFile.read(log, IDENTITY);
-        return content == null ? 0 : content.ids().founding();
+        return content == null ? 0 : content.ids().bootstrapId();
     }
 
     @Test
-    void shouldFoundAnewAndLinkToTheEarliestBackups() throws IOException {
-        DirectoryIdFile.refound(log, IDENTITY, 0xf1);
+    void shouldBootstrapAnewAndLinkToTheEarliestBackups() throws IOException {
+        DirectoryIdFile.rebootstrap(log, IDENTITY, 0xf1);
         assertThat(List.of(0L, 0xf1L, force(), force())).doesNotHaveDuplicates();
         assertThat(Objects.requireNonNull(BackupLink.load(log)).directory())
                 .isEqualTo(BackupLink.directoryOf(0xc1, 0xf1));

@@ -11,21 +11,21 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The cluster that a member with {@code --auto-join} founds if none exists. Its IDs are those that etcd derives from
- * the same flags. Immutable.
+ * The cluster that a member with {@code --auto-join} bootstraps if none exists. Its IDs are those that etcd derives
+ * from the same flags. Immutable.
  *
  * @param members the members of {@code --initial-cluster}, including {@code self}
  * @param witnesses members of earlier lists that must be empty too
  * @param allowed false with {@code --initial-cluster-state=existing}
  */
-public record FoundingPlan(Member self, List<Member> members, List<Member> witnesses, boolean allowed) {
-    public FoundingPlan {
+public record BootstrapPlan(Member self, List<Member> members, List<Member> witnesses, boolean allowed) {
+    public BootstrapPlan {
         members = List.copyOf(members);
         witnesses = List.copyOf(witnesses);
     }
 
     /** @throws StartException if {@code --initial-cluster} does not list this member with its peer URLs */
-    public static FoundingPlan of(ServerConfig config) throws StartException {
+    public static BootstrapPlan of(ServerConfig config) throws StartException {
         List<Member> members;
         try {
             members = BootstrapMembers.of("initial", config.initialClusterMembers(), config.initialClusterToken());
@@ -44,7 +44,7 @@ public record FoundingPlan(Member self, List<Member> members, List<Member> witne
                     + String.join(",", self.peerUrls()) + ") and in --initial-advertise-peer-urls ("
                     + String.join(",", advertised) + ")");
         }
-        return new FoundingPlan(self, members, List.of(), config.foundsCluster());
+        return new BootstrapPlan(self, members, List.of(), config.bootstrapsCluster());
     }
 
     /** Two plans have the same ID only if they have the same peer URLs and the same token. */
@@ -52,9 +52,9 @@ public record FoundingPlan(Member self, List<Member> members, List<Member> witne
         return MemberIdentity.clusterId(members.stream().map(Member::id).toList());
     }
 
-    /** Returns this plan for a member that may found a cluster, or must not. */
-    public FoundingPlan allowing(boolean founds) {
-        return new FoundingPlan(self, members, witnesses, founds);
+    /** Returns this plan for a member that may bootstrap a cluster, or must not. */
+    public BootstrapPlan allowing(boolean bootstraps) {
+        return new BootstrapPlan(self, members, witnesses, bootstraps);
     }
 
     /** The listed members, and those of these others that are not listed. */
@@ -66,12 +66,12 @@ public record FoundingPlan(Member self, List<Member> members, List<Member> witne
 
     /**
      * Returns this plan for a member whose earlier processes have reported to these members that it is empty. They may
-     * have founded a cluster on that answer. If the present list is a majority of all, one of its members would know.
-     * Otherwise they must answer themselves.
+     * have bootstrapped a cluster on that answer. If the present list is a majority of all, one of its members would
+     * know. Otherwise they must answer themselves.
      */
-    public FoundingPlan after(List<Member> earlier) {
+    public BootstrapPlan after(List<Member> earlier) {
         List<Member> all = union(earlier);
         boolean isMajority = members.size() > all.size() / 2;
-        return isMajority ? this : new FoundingPlan(self, members, all.subList(members.size(), all.size()), allowed);
+        return isMajority ? this : new BootstrapPlan(self, members, all.subList(members.size(), all.size()), allowed);
     }
 }

@@ -10,17 +10,17 @@ import dev.cairn.raft.message.EntryType;
 import java.util.Arrays;
 import java.util.List;
 
-/** The first entries in the logs of all founding members of a cluster. Stateless. */
-public final class FoundingLog {
+/** The first entries in the logs of all initial members of a cluster. Stateless. */
+public final class BootstrapLog {
     public static final long TERM = 1;
 
-    private FoundingLog() {}
+    private BootstrapLog() {}
 
-    /** Returns the first entries, which add the founding members. */
-    public static List<Entry> entries(List<Member> founders) {
-        Entry[] entries = new Entry[founders.size()];
+    /** Returns the first entries, which add the initial members. */
+    public static List<Entry> entries(List<Member> initialMembers) {
+        Entry[] entries = new Entry[initialMembers.size()];
         Arrays.setAll(entries, i -> {
-            Member member = founders.get(i);
+            Member member = initialMembers.get(i);
             // Without an ID, because no request waits for it. The encoding must be the same as etcd's, byte for byte.
             ConfChange change = ConfChange.newBuilder()
                     .setType(ConfChangeType.ConfChangeAddNode)
@@ -33,7 +33,7 @@ public final class FoundingLog {
     }
 
     /** The ID of the member that one of these entries adds; 0 if it is no such entry. */
-    static long founder(Entry entry) {
+    static long initialMember(Entry entry) {
         try {
             return entry.type() == EntryType.CONF_CHANGE
                     ? ConfChange.parseFrom(entry.data()).getNodeId()

@@ -15,15 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the cluster of {@code --force-new-cluster} a new founding, with backups of its own. Its data directory may be a
- * copy, whose original goes on. Used by the thread that starts the member, before the log is changed.
+ * Makes the cluster of {@code --force-new-cluster} a new bootstrap, with backups of its own. Its data directory may be
+ * a copy, whose original goes on. Used by the thread that starts the member, before the log is changed.
  */
-final class ForcedFounding {
-    private static final Logger LOG = LoggerFactory.getLogger(ForcedFounding.class);
+final class ForcedBootstrap {
+    private static final Logger LOG = LoggerFactory.getLogger(ForcedBootstrap.class);
 
     private final Path log;
 
-    ForcedFounding(Path log) {
+    ForcedBootstrap(Path log) {
         this.log = log;
     }
 
@@ -33,9 +33,9 @@ final class ForcedFounding {
     }
 
     /**
-     * Begins a new founding, which supersedes the present one. After a crash, the next start does so again.
+     * Begins a new bootstrap, which supersedes the present one. After a crash, the next start does so again.
      *
-     * @param members the members of the present founding, including this one
+     * @param members the members of the present bootstrap, including this one
      */
     void begin(MemberIdentity identity, List<Member> members, long revision) throws IOException {
         DirectoryIdFile.Content former = DirectoryIdFile.read(log, identity);
@@ -44,23 +44,23 @@ final class ForcedFounding {
                 .storePending(log);
         // A directory without IDs gets new ones anyway.
         if (former != null) {
-            String ancestor = ancestor(identity.clusterId(), former.ids().founding());
+            String ancestor = ancestor(identity.clusterId(), former.ids().bootstrapId());
             new BackupLink(BackupLink.Kind.RESTORED, ancestor, Instant.now(), revision).store(log);
             long id = new SecureRandom().nextLong();
-            DirectoryIdFile.refound(log, identity, id);
+            DirectoryIdFile.rebootstrap(log, identity, id);
             LOG.atInfo()
-                    .setMessage("began a new founding, with its own directory of backups")
-                    .addKeyValue("founding-id", MemberIdentity.hex(id))
+                    .setMessage("began a new bootstrap, with its own directory of backups")
+                    .addKeyValue("bootstrap-id", MemberIdentity.hex(id))
                     .log();
         }
     }
 
-    /** The earliest directory of backups that is known, because the last founding may have written none. */
-    private String ancestor(long cluster, long founding) throws IOException {
+    /** The earliest directory of backups that is known, because the last bootstrap may have written none. */
+    private String ancestor(long cluster, long bootstrapId) throws IOException {
         BackupLink link = BackupLink.load(log);
         if (link != null) {
             return link.directory();
         }
-        return founding == 0 ? BackupLink.directoryOf(cluster) : BackupLink.directoryOf(cluster, founding);
+        return bootstrapId == 0 ? BackupLink.directoryOf(cluster) : BackupLink.directoryOf(cluster, bootstrapId);
     }
 }
