@@ -16,14 +16,12 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   sDoznUZoYpLqFxEI.106
  *   |                |
- *   16 letters       the index of the log entry that created it
+ *   16 letters       as in etcd, the index of the log entry before the one that created it
  * </pre>
  *
  * <p>The member that serves the request draws the letters, and the index is that of its proposal, so all members add
  * the same token when they apply the entry. A token expires after it has not been used on this member for a certain
  * time, even if it was used on other members. Tokens are lost at a restart.
- *
- * <p>etcd ends the same token with the index of the entry before. Both forms are valid here.
  *
  * <p>Thread-safe: the apply loop assigns and invalidates tokens, any thread resolves them, and one duty removes expired
  * ones. Bound: at most a configured number of tokens; beyond that the least recently used ones are removed. Times are
@@ -75,7 +73,7 @@ public final class SimpleTokens implements UserTokens {
 
     /** Stores and returns the token of an applied entry. */
     public String assign(String letters, long index, String username, long nowNanos) {
-        String token = letters + "." + Long.toUnsignedString(index);
+        String token = letters + "." + (index - 1);
         if (tokens.size() >= tokensMax) {
             forgetOldest(nowNanos);
         }
@@ -86,23 +84,15 @@ public final class SimpleTokens implements UserTokens {
     /** The user of a token; null when the token is unknown or expired. Counts as a use of the token. */
     public @Nullable String usernameOf(String token, long nowNanos) {
         Token held = tokens.get(token);
-        if (held == null && indexOf(token) >= 0) {
-            held = tokens.get(shifted(token, 1));
+        if (held == null && indexOf(token) > 0) {
+            // During a rolling upgrade, members of commit 861c6863 end a token with the index of its own entry.
+            held = tokens.get(token.substring(0, token.indexOf('.') + 1) + (indexOf(token) - 2));
         }
         if (held == null || isTooOld(held, nowNanos)) {
             return null;
         }
         held.usedNanos = nowNanos;
         return held.username;
-    }
-
-    /** The form in which members of etcd know an assigned token. */
-    public static String asInEtcd(String token) {
-        return shifted(token, -1);
-    }
-
-    private static String shifted(String token, int entries) {
-        return token.substring(0, token.indexOf('.') + 1) + (indexOf(token) + entries);
     }
 
     /**
@@ -117,7 +107,8 @@ public final class SimpleTokens implements UserTokens {
             return -1;
         }
         try {
-            return Math.max(-1, Long.parseLong(token.substring(dot + 1)));
+            long before = Long.parseLong(token.substring(dot + 1));
+            return before < 0 ? -1 : before + 1;
         } catch (NumberFormatException e) {
             return -1;
         }

@@ -24,7 +24,7 @@ class SimpleTokensTest {
     @Test
     void shouldExpireAfterLastUse() {
         String token = tokens.assign("sDoznUZoYpLqFxEI", 106, "alice", at(0));
-        assertThat(token).isEqualTo("sDoznUZoYpLqFxEI.106");
+        assertThat(token).isEqualTo("sDoznUZoYpLqFxEI.105");
         assertThat(tokens.usernameOf(token, at(299))).isEqualTo("alice");
         assertThat(tokens.usernameOf(token, at(598))).isEqualTo("alice");
         assertThat(tokens.usernameOf(token, at(898))).isNull();
@@ -35,11 +35,12 @@ class SimpleTokensTest {
     }
 
     @Test
-    void shouldAcceptTheFormOfEtcd() {
+    void shouldIssueTheFormOfEtcdAndAcceptThatOfTheRelease() {
         String token = tokens.assign("sDoznUZoYpLqFxEI", 100, "alice", at(0));
 
-        assertThat(SimpleTokens.asInEtcd(token)).isEqualTo("sDoznUZoYpLqFxEI.99");
-        assertThat(tokens.usernameOf("sDoznUZoYpLqFxEI.99", at(1))).isEqualTo("alice");
+        assertThat(token).isEqualTo("sDoznUZoYpLqFxEI.99");
+        assertThat(tokens.usernameOf("sDoznUZoYpLqFxEI.100", at(1))).isEqualTo("alice");
+        assertThat(tokens.usernameOf("sDoznUZoYpLqFxEI.101", at(1))).isNull();
         assertThat(tokens.usernameOf("sDoznUZoYpLqFxEI.98", at(1))).isNull();
         assertThat(tokens.usernameOf("aDoznUZoYpLqFxEI.99", at(1))).isNull();
     }
@@ -79,7 +80,7 @@ class SimpleTokensTest {
 
     @Test
     void shouldReturnIndexOfToken() {
-        assertThat(SimpleTokens.indexOf("sDoznUZoYpLqFxEI.106")).isEqualTo(106);
+        assertThat(SimpleTokens.indexOf("sDoznUZoYpLqFxEI.106")).isEqualTo(107);
         for (String bad : new String[] {"", "x", "x.", "x.-7", "x.1.2", "x.y", "a.b.c", "x.99999999999999999999"}) {
             assertThat(SimpleTokens.indexOf(bad)).as(bad).isEqualTo(-1);
         }

@@ -297,7 +297,7 @@ final class DiagnosisQuery {
         replies.forEach((endpoint, reply) -> {
             StatusResponse status = reply.value();
             if (status != null && status.getLeader() == 0) {
-                leaderless.addEvidence(endpoint + " knows none, and tells no more: it is etcd or an earlier Cairn");
+                leaderless.addEvidence(endpoint + " knows none, and tells no more: it runs etcd");
             }
         });
         if (leaderless.getEvidenceCount() == replies.size()) {

@@ -42,7 +42,7 @@ record EarlyDiagnosisRequest(EtcdUrl url, @Nullable DialTls tls, Duration limit)
         }
     }
 
-    /** Blocks. etcd, earlier builds and frozen members let the limit pass. */
+    /** Blocks. etcd and frozen members let the limit pass. */
     Diagnosis send() throws IOException, UnknownNameException {
         Socket connection = new SystemNames().connect(url.host(), url.port(), limit);
         try (connection;

@@ -91,7 +91,7 @@ final class PreflightCommand implements Callable<Integer>, CobraSyntax.ForeignFl
             if (!config.autoTls() || !config.certFile().isEmpty()) {
                 ClientTls.of(config);
             }
-            TokenProviders.open(config, new SecureRandom(), () -> 0, () -> false);
+            TokenProviders.open(config, new SecureRandom(), () -> 0, () -> 0);
         } catch (IOException | StartException e) {
             findings.problem(GoErrors.text(e));
         }

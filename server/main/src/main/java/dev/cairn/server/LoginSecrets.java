@@ -6,21 +6,18 @@ import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.api.StartException;
 import java.security.SecureRandom;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /** How a member issues tokens and hashes passwords. Thread-safe. */
 record LoginSecrets(SecureRandom random, TokenProvider tokens, PasswordHasher hasher) {
     /**
-     * @param besideEtcd whether a member of the cluster runs etcd
      * @param bootstrapId returns the bootstrap ID of the cluster; 0 for none
      */
-    static LoginSecrets open(ServerConfig config, MemberHost host, BooleanSupplier besideEtcd, LongSupplier bootstrapId)
-            throws StartException {
+    static LoginSecrets open(ServerConfig config, MemberHost host, LongSupplier bootstrapId) throws StartException {
         SecureRandom random = new SecureRandom();
         return new LoginSecrets(
                 random,
-                TokenProviders.open(config, random, host.skippedNanos(), besideEtcd, bootstrapId),
+                TokenProviders.open(config, random, host.skippedNanos(), bootstrapId),
                 new PasswordHasher(random, config.bcryptCost()));
     }
 }

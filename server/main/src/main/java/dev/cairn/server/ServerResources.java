@@ -53,16 +53,12 @@ final class ServerResources {
         this.host = host;
         threads = new MemberThreads(host.loops(), alone, host.onFailure());
         pools = new WorkerPools(threads.owner, new QueueMetrics(metrics.cairn));
-        credentials = LoginSecrets.open(config, host, this::isBesideEtcd, this::bootstrapId);
+        credentials = LoginSecrets.open(config, host, this::bootstrapId);
         peers = new PeerLinks(config, host.loops(), peerTls, host.routes(), metrics, () -> removed.complete(null));
         var lookups = new BootstrapServices(peers.queries(), new SystemNames(), host.loops(), peerTls::expectName);
         files = new MemberFiles(config, memory, metrics, host, pools, lookups);
         tracing = Tracing.of(config, WatchService::notice);
         meter = new MemberMeter(metrics, state().identity().memberId(), config);
-    }
-
-    private boolean isBesideEtcd() {
-        return peers.hasEtcdMember();
     }
 
     private long bootstrapId() {

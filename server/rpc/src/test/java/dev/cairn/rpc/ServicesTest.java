@@ -402,7 +402,7 @@ class ServicesTest {
     @Test
     void shouldNotNameAKeyThatIsAttachedAfterThePermissionsWereChecked() throws Exception {
         Outcome.Start defaults = (Outcome.Start) CommandLine.read(List.of(), Map.of());
-        TokenProvider tokens = TokenProviders.open(defaults.config(), new SecureRandom(), () -> 0, () -> false);
+        TokenProvider tokens = TokenProviders.open(defaults.config(), new SecureRandom(), () -> 0, () -> 0);
         AuthStore users = new AuthStore(store, tokens.users());
         for (String name : List.of("root", "alice")) {
             users.addUser(AuthUserAddRequest.newBuilder().setName(name).build());

@@ -31,7 +31,7 @@ final class BackupRules {
                 !cluster.membersThat(member -> backups(member).getWriting()).isEmpty();
         List<Finding.Builder> findings = new ArrayList<>();
         for (MemberOverview member : cluster.members()) {
-            // Earlier releases do not report who writes. In those releases, the leader always does.
+            // If nobody writes, the leader should.
             boolean responsible = anyWrites ? backups(member).getWriting() : member.getId() == cluster.leader();
             Stream.of(responsible ? stale(cluster, member) : unable(member), fork(member), gap(member))
                     .flatMap(Optional::stream)
@@ -79,7 +79,7 @@ final class BackupRules {
         return findingOf(FindingKind.STALE_BACKUPS, Severity.WARNING, "Backups would fail on " + name, evidence);
     }
 
-    /** Earlier releases report no reason. */
+    /** An attempt that hangs has no reason. */
     private static String reason(MemberOverview member) {
         String failure = backups(member).getFailure();
         return failure.isEmpty() ? "" : ": " + Texts.printable(failure);
@@ -121,14 +121,10 @@ final class BackupRules {
         return findingOf(FindingKind.STALE_BACKUPS, Severity.WARNING, "Backups are failing or stale", evidence);
     }
 
-    /**
-     * Whether the member has had enough time to stand in for the leader. A member of an earlier release never stands
-     * in, so there is nothing to wait for.
-     */
+    /** Whether the member has had enough time to stand in for the leader. */
     private static boolean hasSettled(MemberOverview member) {
         Vitals vitals = vitals(member);
-        return !backups(member).getCanStandIn()
-                || (vitals.getUptimeMillis() > TAKE_OVER.toMillis() && vitals.getElections() == 0);
+        return vitals.getUptimeMillis() > TAKE_OVER.toMillis() && vitals.getElections() == 0;
     }
 
     private static Optional<Finding.Builder> fork(MemberOverview member) {

@@ -9,9 +9,8 @@ public enum FindingKind {
     UNREACHABLE(
             "Critical: no endpoint responds within --command-timeout.",
             Runbook.MEMBER_DOWN,
-            "Check the endpoints, the TLS options, DNS and the members' processes. etcd and earlier builds"
-                    + " respond to no client if they start without a quorum; the latter serve /diagnosis on their"
-                    + " --listen-metrics-urls."),
+            "Check the endpoints, the TLS options, DNS and the members' processes. etcd responds to no client if it"
+                    + " starts without a quorum."),
     SPLIT_CLUSTER(
             "Critical: a member of another cluster responds at the peer URL of a member.",
             Runbook.LOST_QUORUM,

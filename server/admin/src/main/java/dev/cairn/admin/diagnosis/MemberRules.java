@@ -46,7 +46,8 @@ final class MemberRules {
                     .forEach(finding -> findings.add(finding.addMembers(member.getId())));
         }
         long elections = cluster.membersThat(member -> !member.getLearner()).stream()
-                .mapToLong(member -> vitals(member).getElections() - handOvers(cluster, member))
+                .mapToLong(
+                        member -> vitals(member).getElections() - vitals(member).getHandOvers())
                 .max()
                 .orElse(0);
         if (elections >= ELECTIONS_MIN) {
@@ -55,16 +56,6 @@ final class MemberRules {
                     .addEvidence("the term is now " + cluster.highest(Vitals::getTerm)));
         }
         return findings;
-    }
-
-    /**
-     * The leadership transfers that the member has seen. Earlier releases do not count them, so the highest count of
-     * the other members is used instead.
-     */
-    private static long handOvers(ClusterReports cluster, MemberOverview member) {
-        return member.getInstance() == 0
-                ? cluster.highest(Vitals::getHandOvers)
-                : vitals(member).getHandOvers();
     }
 
     private static Finding.Builder noLeader(ClusterReports cluster) {

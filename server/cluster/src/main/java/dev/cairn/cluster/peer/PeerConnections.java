@@ -188,10 +188,6 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         }
     }
 
-    boolean hasEtcdMember() {
-        return cluster.view().members().stream().anyMatch(member -> fence.runsEtcd(member.id()));
-    }
-
     /** Whether the member is connected, and enforces quotas. */
     public boolean enforcesQuotas(long memberId) {
         return fence.runsCairn(memberId) && isActive(memberId);

@@ -123,12 +123,6 @@ public final class PeerLinks implements AutoCloseable {
         return current != null && current.enforcesQuotas(memberId);
     }
 
-    /** Whether another member ran etcd when it was last heard. */
-    public boolean hasEtcdMember() {
-        PeerConnections current = connections;
-        return current != null && current.hasEtcdMember();
-    }
-
     /** Decides which members are admitted. Available after {@link #connect}. */
     public DirectoryGuard directories() {
         return connected().directories();

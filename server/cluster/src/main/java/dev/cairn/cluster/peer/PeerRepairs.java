@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
 public final class PeerRepairs implements Repair.Transport {
     private static final Logger LOG = LoggerFactory.getLogger(PeerRepairs.class);
 
-    /** Each mode has its own path, so that an earlier release cannot take a dry run for the request itself. */
+    /** Each mode has its own path, so that no peer can take a dry run for the request itself. */
     private static final Map<Mode, String> PATHS = Map.of(
             Mode.REPLACE, "/cairn/replace",
             Mode.CHECK, "/cairn/check-replace",
@@ -131,8 +131,8 @@ public final class PeerRepairs implements Repair.Transport {
     private CompletableFuture<@Nullable ReplaceResponse> postWithProof(
             String url, String path, byte[] body, Path passwordFile, PeerClient.Reply challenge) {
         if (challenge.status() == 404) {
-            // An earlier build wants the password itself, and does not get it. It leaves the decision to the other
-            // peers.
+            // A member of commit 861c6863 wants the password itself, and does not get it. It leaves the decision to the
+            // other peers.
             return post(url, path, ONE_REQUEST, body)
                     .<@Nullable ReplaceResponse>thenApply(
                             answer -> answer != null && answer.refusal().obstacle() == Obstacle.NOT_ENTITLED
@@ -178,8 +178,8 @@ public final class PeerRepairs implements Repair.Transport {
     }
 
     /**
-     * The presence of etcd or of an earlier release, which report only their members. They are taken to have a leader,
-     * so that the member asks and learns why they cannot add it.
+     * The presence of etcd, which reports only its members. It is taken to have a leader,
+     * so that the member asks and learns why etcd cannot add it.
      */
     private static Presence ofMembers(String url, PeerClient.Reply response) {
         PeerQueries.RemoteCluster cluster = PeerQueries.cluster(response);

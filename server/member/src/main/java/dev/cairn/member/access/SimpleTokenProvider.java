@@ -4,16 +4,12 @@ import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.auth.token.SimpleTokens;
 import java.security.SecureRandom;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Random tokens that every member stores; see {@link SimpleTokens}. A token always has the current permissions of its
  * user.
- *
- * <p>Members of etcd accept only their form of a token, and earlier releases of Cairn only the other. So clients get
- * etcd's form while the cluster has a member of etcd.
  */
 final class SimpleTokenProvider implements TokenProvider {
     /** Limits the memory to some tens of megabytes. Beyond it, the least recently used tokens are dropped. */
@@ -21,10 +17,8 @@ final class SimpleTokenProvider implements TokenProvider {
 
     private final SimpleTokens tokens;
     private final LongSupplier skippedNanos;
-    private final BooleanSupplier besideEtcd;
 
-    SimpleTokenProvider(SecureRandom random, long ttlSeconds, LongSupplier skippedNanos, BooleanSupplier besideEtcd) {
-        this.besideEtcd = besideEtcd;
+    SimpleTokenProvider(SecureRandom random, long ttlSeconds, LongSupplier skippedNanos) {
         this.skippedNanos = skippedNanos;
         this.tokens = new SimpleTokens(random, ttlSeconds, TOKENS_MAX);
     }
@@ -46,7 +40,7 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public String finish(String assigned, String username, long revision) {
-        return besideEtcd.getAsBoolean() ? SimpleTokens.asInEtcd(assigned) : assigned;
+        return assigned;
     }
 
     @Override
@@ -57,8 +51,7 @@ final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public long indexOf(String token) {
-        long named = SimpleTokens.indexOf(token);
-        return named >= 0 && besideEtcd.getAsBoolean() ? named + 1 : named;
+        return SimpleTokens.indexOf(token);
     }
 
     @Override

@@ -19,7 +19,6 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.interfaces.ECPublicKey;
 import java.time.Duration;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,25 +35,13 @@ public final class TokenProviders {
 
     private TokenProviders() {}
 
-    /** Creates a provider for a process that knows no bootstrap ID, such as a tool that checks the options. */
-    public static TokenProvider open(
-            ServerConfig config, SecureRandom random, LongSupplier skippedNanos, BooleanSupplier besideEtcd)
-            throws StartException {
-        return open(config, random, skippedNanos, besideEtcd, () -> 0);
-    }
-
     /**
      * @param skippedNanos the sum of all jumps of a virtual clock, by which tokens age too
-     * @param besideEtcd whether another member runs etcd at the moment; called by any thread
      * @param bootstrapId returns the bootstrap ID of the cluster, or 0 while it has none; called by any thread
      * @throws StartException when the type of token is unknown or its keys cannot be used
      */
     public static TokenProvider open(
-            ServerConfig config,
-            SecureRandom random,
-            LongSupplier skippedNanos,
-            BooleanSupplier besideEtcd,
-            LongSupplier bootstrapId)
+            ServerConfig config, SecureRandom random, LongSupplier skippedNanos, LongSupplier bootstrapId)
             throws StartException {
         try {
             AuthTokenSettings settings = config.authTokenSettings();
@@ -62,7 +49,7 @@ public final class TokenProviders {
                 case "simple" -> {
                     (config.isEmbedded() ? LOG.atInfo() : LOG.atWarn())
                             .log("simple token is not cryptographically signed");
-                    yield new SimpleTokenProvider(random, config.authTokenTtlSeconds(), skippedNanos, besideEtcd);
+                    yield new SimpleTokenProvider(random, config.authTokenTtlSeconds(), skippedNanos);
                 }
                 case "jwt" -> new JwtTokenProvider(jwt(settings), skippedNanos, bootstrapId);
                 case "" -> none();

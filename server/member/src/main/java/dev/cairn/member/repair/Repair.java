@@ -171,14 +171,8 @@ public final class Repair {
                 .filter(answer -> !isRejected || !answer.refusal().lacksQuorum())
                 .min(Comparator.comparing(ReplaceResponse::kind))
                 .orElse(null);
-        // A peer of an earlier release does not know dry runs, but may grant the request itself. Only a stopped member
-        // whose directory is not outdated goes on without a dry run.
-        if (best != null && best.kind() == Kind.UNKNOWN && joins) {
-            postpone(Obstacle.NO_PEER_ADMITS.with());
-        } else if (best == null || (best.kind() == Kind.UNKNOWN && (mode != Mode.CHECK || serving || isOutdated()))) {
-            postpone(Obstacle.NO_PEER.with());
-        } else if (best.kind() == Kind.UNKNOWN) {
-            proceed(Mode.REPLACE, answers.keySet());
+        if (best == null || best.kind() == Kind.UNKNOWN) {
+            postpone(best != null && joins ? Obstacle.NO_PEER_ADMITS.with() : Obstacle.NO_PEER.with());
         } else if (best.kind() == Kind.READY && mode == Mode.CHECK) {
             compareIfAllAgree();
         } else if (best.kind() == Kind.READY && mode == Mode.COMPARE && !serving) {
@@ -199,9 +193,8 @@ public final class Repair {
                 postpone(Obstacle.VOTER_IS_SILENT.with(RepairRules.label(voter)));
                 return;
             }
-            // A voter of an earlier release has no objection to a joining member when it finds none at its URLs.
-            boolean isEarlier = own.kind() == Kind.UNKNOWN || (joins && own.kind() == Kind.REMOVED);
-            if (own.kind() != Kind.READY && !isEarlier) {
+            // A voter that runs etcd knows no dry run, and so has no objection.
+            if (own.kind() != Kind.READY && own.kind() != Kind.UNKNOWN) {
                 postpone(own.refusal().by(voter));
                 return;
             }

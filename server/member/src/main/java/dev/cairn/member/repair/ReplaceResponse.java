@@ -35,7 +35,7 @@ public record ReplaceResponse(
         WAIT,
         /** The member does not belong to the cluster, and no repair has removed it as far as this peer knows. */
         REMOVED,
-        /** The peer does not know this kind of request: it is etcd or an earlier release. */
+        /** The peer does not know this kind of request: it is etcd. */
         UNKNOWN
     }
 

@@ -80,8 +80,7 @@ class AccessTest {
 
     private final FakeStatus status = new FakeStatus();
     private final ArrayDeque<Completion<Long>> reads = new ArrayDeque<>();
-    private final SimpleTokenProvider tokens =
-            new SimpleTokenProvider(new SecureRandom(), TTL_SECONDS, () -> 0, () -> false);
+    private final SimpleTokenProvider tokens = new SimpleTokenProvider(new SecureRandom(), TTL_SECONDS, () -> 0);
     private final ArrayDeque<Runnable> eventLoop = new ArrayDeque<>();
     private final List<Object> outcomes = new ArrayList<>();
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));

@@ -26,7 +26,7 @@ class InitialRootTest {
     private final PasswordHasher hasher = new PasswordHasher(new SecureRandom(), PasswordHasher.COST_MIN);
     private final MvccStore tables = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final AuthStore users =
-            new AuthStore(tables, new SimpleTokenProvider(new SecureRandom(), 300, () -> 0, () -> false).users());
+            new AuthStore(tables, new SimpleTokenProvider(new SecureRandom(), 300, () -> 0).users());
     private final ArrayDeque<Runnable> log = new ArrayDeque<>();
     private long index;
 

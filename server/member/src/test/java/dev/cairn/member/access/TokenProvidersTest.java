@@ -39,7 +39,7 @@ class TokenProvidersTest {
     private static TokenProvider open(String option) throws StartException {
         Outcome outcome = CommandLine.read(List.of("--auth-token=" + option), Map.of());
         ServerConfig config = ((Outcome.Start) outcome).config();
-        return TokenProviders.open(config, new SecureRandom(), () -> 0, () -> false);
+        return TokenProviders.open(config, new SecureRandom(), () -> 0, () -> 0);
     }
 
     private Path file(String name, byte[] encoded) throws IOException {

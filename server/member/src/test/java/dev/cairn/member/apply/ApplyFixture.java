@@ -209,7 +209,7 @@ final class ApplyFixture implements AutoCloseable {
     private static TokenProvider simpleTokens() {
         try {
             Outcome.Start defaults = (Outcome.Start) CommandLine.read(List.of(), Map.of());
-            return TokenProviders.open(defaults.config(), new SecureRandom(), () -> 0, () -> false);
+            return TokenProviders.open(defaults.config(), new SecureRandom(), () -> 0, () -> 0);
         } catch (Exception e) {
             throw new AssertionError(e);
         }

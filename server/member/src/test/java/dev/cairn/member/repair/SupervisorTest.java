@@ -43,7 +43,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     private final RepairMetrics metrics = new Metrics().repair;
     private final List<Mode> asked = new ArrayList<>();
     private @Nullable ReplaceResponse secondPeer = ReplaceResponse.UNKNOWN;
-    private boolean firstPeerIsEarlier;
+    private boolean firstPeerIsEtcd;
     private boolean ownsUrl = true;
     private boolean repairsEmpty = true;
     private long freeBytes = Long.MAX_VALUE;
@@ -148,7 +148,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     public void ask(String url, ReplaceRequest request, Consumer<@Nullable ReplaceResponse> reply) {
         if (urls(2).contains(url)) {
             reply.accept(secondPeer);
-        } else if (firstPeerIsEarlier && request.mode() != Mode.REPLACE) {
+        } else if (firstPeerIsEtcd) {
             reply.accept(ReplaceResponse.UNKNOWN);
         } else {
             asked.add(request.mode());
@@ -351,7 +351,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         ownsUrl = false;
         assertThat(startOnAnOlderCopy().waitingFor()).contains("do not lead to this process");
         ownsUrl = true;
-        firstPeerIsEarlier = true;
+        firstPeerIsEtcd = true;
         assertThat(startOnAnOlderCopy().waitingFor()).contains("no peer that can replace");
         assertUntouched();
     }
@@ -580,19 +580,6 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         assertThat(starts).as("at most one start a second").isEqualTo(3);
         run(supervisor, 6);
         assertThat(running).isNotNull();
-    }
-
-    @Test
-    void shouldAskAnEarlierReleaseOnlyOnceItHasStopped() throws Exception {
-        firstPeerIsEarlier = true;
-        startFailure = null;
-        scrubFinding = "a checksum";
-        Supervisor supervisor = run(process(), 50);
-        assertThat(asked).isEmpty();
-
-        Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));
-        run(supervisor, 20);
-        assertReplaced();
     }
 
     @Test
