@@ -89,6 +89,7 @@
     <!-- From 2.15 on, its strict mode refuses unpaired surrogates, which etcd accepts. -->
     <gson.version>2.14.0</gson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <dnsjava.version>3.6.5</dnsjava.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -337,6 +338,11 @@
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-embedded</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dnsjava</groupId>
+        <artifactId>dnsjava</artifactId>
+        <version>${dnsjava.version}</version>
       </dependency>
       <dependency>
         <groupId>org.pcollections</groupId>

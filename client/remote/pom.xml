@@ -63,6 +63,8 @@
               <artifactSet>
                 <excludes>
                   <exclude>org.slf4j:slf4j-api</exclude>
+                  <!-- The client looks up only addresses, through the JDK. -->
+                  <exclude>dnsjava:dnsjava</exclude>
                 </excludes>
               </artifactSet>
               <filters>

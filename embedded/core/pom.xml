@@ -134,6 +134,7 @@
                     <include>org/lmdbjava/**</include>
                     <include>org/objectweb/**</include>
                     <include>org/pcollections/**</include>
+                    <include>org/xbill/**</include>
                     <include>org/yaml/**</include>
                     <include>META-INF/LICENSE*</include>
                     <include>META-INF/LICENSES/**</include>
@@ -233,6 +234,10 @@
                 <relocation>
                   <pattern>org.pcollections.</pattern>
                   <shadedPattern>dev.cairn.shaded.org.pcollections.</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.xbill.</pattern>
+                  <shadedPattern>dev.cairn.shaded.org.xbill.</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>org.yaml.</pattern>

@@ -18,6 +18,10 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <groupId>dnsjava</groupId>
+      <artifactId>dnsjava</artifactId>
+    </dependency>
+    <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-testing</artifactId>
       <scope>test</scope>

@@ -39,6 +39,9 @@
           <exclude>com/amazon/corretto/**/*.so</exclude>
           <!-- The JDK would load these providers whenever it looks for one of its own that the runtime lacks. -->
           <exclude>META-INF/services/java.security.Provider</exclude>
+          <!-- dnsjava must not replace the JDK's resolver. -->
+          <exclude>META-INF/services/java.net.spi.*</exclude>
+          <exclude>META-INF/services/sun.net.spi.*</exclude>
           <!-- Bouncy Castle as a provider for the JDK, which is not used. These were a quarter of all entries. -->
           <exclude>org/bouncycastle/jcajce/**</exclude>
           <exclude>org/bouncycastle/jce/**</exclude>

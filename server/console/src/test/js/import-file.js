@@ -54,12 +54,10 @@ test("refuses other JSON, and names the entry", () => {
   assert.throws(() => parse({ kvs: [pair("/a", "1"), pair("/a", "2")] }), /entries 1 and 2 have the same key/);
 });
 
-test("reads UTF-8 and UTF-16, with and without a byte order mark", () => {
+test("reads UTF-8 with and without a byte order mark, and names the encoding of UTF-16", () => {
   const text = JSON.stringify({ kvs: [pair("/a", "1")] }) + "\r\n";
   for (const marked of [text, "\uFEFF" + text]) {
-    const wide = () => Buffer.from(marked, "utf16le");
-    for (const bytes of [Buffer.from(marked), wide(), wide().swap16()]) {
-      assert.deepEqual(parseImport("f.json", bytes).pairs, [pair("/a", "1")]);
-    }
+    assert.deepEqual(parseImport("f.json", Buffer.from(marked)).pairs, [pair("/a", "1")]);
+    assert.throws(() => parseImport("f.json", Buffer.from(marked, "utf16le")), /f\.json .* not JSON in UTF-8/);
   }
 });

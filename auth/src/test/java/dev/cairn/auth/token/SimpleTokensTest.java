@@ -61,13 +61,13 @@ class SimpleTokensTest {
     @Test
     void shouldDropLeastRecentlyUsedTokensWhenFull() {
         for (int i = 0; i < 100; i++) {
-            tokens.assign("token", i, "alice", at(i));
+            tokens.assign("token", i + 1, "alice", at(i));
         }
         assertThat(tokens.usernameOf("token.0", at(100))).isEqualTo("alice");
-        tokens.assign("token", 100, "alice", at(100));
+        tokens.assign("token", 101, "alice", at(100));
         assertThat(tokens.size()).isLessThanOrEqualTo(100);
         assertThat(tokens.usernameOf("token.0", at(100))).isEqualTo("alice");
-        assertThat(tokens.usernameOf("token.1", at(100))).isNull();
+        assertThat(tokens.usernameOf("token.2", at(100))).isNull();
         assertThat(tokens.usernameOf("token.99", at(100))).isEqualTo("alice");
         assertThat(tokens.usernameOf("token.100", at(100))).isEqualTo("alice");
         // Expired tokens are removed first.

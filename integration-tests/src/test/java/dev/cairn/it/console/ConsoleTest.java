@@ -281,7 +281,7 @@ class ConsoleTest {
         Path ofEtcdctl = Files.writeString(
                 directory.resolve("etcdctl.json"),
                 "\uFEFF" + site.ctl("get --prefix -w json " + prefix + "00"),
-                StandardCharsets.UTF_16LE);
+                StandardCharsets.UTF_8);
         Path other = Files.writeString(directory.resolve("other.json"), "{\"kvs\":[{\"key\":\"a b\"}]}");
         review(other).sees("other.json is not", "entry 1").click("Cancel");
         site.put(prefix + "000", "changed");

@@ -30,7 +30,6 @@ class FirstStartTest {
 
     /** It stops after a part of the distribution for as long as the file "pause" exists. */
     private static final String MAVEN = """
-            [ "$1" != --version ] || exit 0
             echo "$@" >>builds
             echo '[INFO] Building cairn-raft 0.1.0-SNAPSHOT      [7/30]'
             mkdir -p deploy/target/dist/cairn-1/lib
@@ -63,20 +62,16 @@ class FirstStartTest {
 
     /** The output has both streams. */
     private Command start() {
-        return start("");
-    }
-
-    private Command start(String preparation) {
         return Command.start(
-                List.of("sh", "-c", preparation + "\nexec bin/etcd 2>&1"),
+                List.of("sh", "-c", "exec bin/etcd 2>&1"),
                 Map.of("CAIRN_JAVA_HOME", checkout.resolve("jdk").toString(), "CAIRN_CACHE", "off"),
                 checkout);
     }
 
     private Command startAndPause() throws IOException {
         Files.createFile(checkout.resolve("pause"));
-        Command first = start("mkdir -p m2/wrapper; export MAVEN_USER_HOME=$PWD/m2");
-        assertThat(first.awaitLines(2, LIMIT)).contains("building cairn-raft (7/30)");
+        Command first = start();
+        assertThat(first.awaitLines(3, LIMIT)).contains("./mvnw -B package", "[INFO] Building cairn-raft");
         await().atMost(LIMIT).until(() -> Files.exists(checkout.resolve("pid")));
         return first;
     }
@@ -91,7 +86,7 @@ class FirstStartTest {
     void shouldBuildOnceWithoutTestsForSeveralStarts() throws IOException {
         Command first = startAndPause();
         Command second = start();
-        assertThat(second.awaitLines(1, LIMIT)).contains("waiting for the build");
+        assertThat(second.awaitLines(1, LIMIT)).contains("waiting for another start");
         Files.delete(checkout.resolve("pause"));
 
         assertThat(first.await(LIMIT).success()).contains(SERVED);
@@ -101,17 +96,6 @@ class FirstStartTest {
                 .singleElement()
                 .asString()
                 .contains("-Dmaven.test.skip");
-    }
-
-    @Test
-    void shouldEndTheBuildOnASignalAndRepeatIt() throws IOException {
-        Command first = startAndPause();
-        ProcessHandle maven = maven();
-        assertThat(first.stop(LIMIT).exit()).isEqualTo(143);
-        assertThat(maven.isAlive()).isFalse();
-
-        Files.delete(checkout.resolve("pause"));
-        assertThat(start().await(LIMIT).success()).contains("building", SERVED);
     }
 
     @Test
@@ -130,7 +114,7 @@ class FirstStartTest {
         startAndPause().kill();
         try {
             Command second = start();
-            assertThat(second.awaitLines(1, LIMIT)).contains("waiting for the build");
+            assertThat(second.awaitLines(1, LIMIT)).contains("waiting for another start");
             assertThat(Files.readAllLines(checkout.resolve("builds"))).hasSize(1);
             Files.delete(checkout.resolve("pause"));
             assertThat(second.await(LIMIT).success()).contains(SERVED);
@@ -140,37 +124,13 @@ class FirstStartTest {
     }
 
     @Test
-    void shouldDownloadToMavensUserHomeWithoutAHomeDirectory() throws IOException {
-        start("unset HOME; export MAVEN_USER_HOME=$PWD/m2").await(LIMIT).success();
-        assertThat(checkout.resolve("builds")).content().contains("-Dmaven.repo.local=", "/m2/repository");
-    }
+    void shouldShowWhyABuildHasFailedAndRepeatIt() throws IOException {
+        script("mvnw", MAVEN + "echo '[ERROR] Could not transfer artifact'; exit 1");
+        assertThat(assertRefused("Could not transfer artifact", "the build failed"))
+                .doesNotContain(SERVED);
 
-    @Test
-    void shouldBuildWithoutAHomeDirectory() throws IOException {
-        assertThat(start("unset HOME MAVEN_USER_HOME").await(LIMIT).success()).contains("downloading Maven", SERVED);
-        assertThat(checkout.resolve("builds")).content().contains("deploy/target/m2/repository");
-    }
-
-    @Test
-    void shouldGiveUpADownloadThatStalls() throws IOException {
-        // This limit is shorter than that of the script.
-        script("tools/timeout", "shift; PATH=${PATH#*:} exec timeout 0.1 \"$@\"");
-        script("mvnw", "sleep 600");
-        Command.Result result = start("PATH=$PWD/tools:$PATH").await(LIMIT);
-        assertThat(result.out()).contains("Failed to fetch Maven within", "needs a connection to Maven Central");
-        assertThat(result.exit()).isOne();
-    }
-
-    @Test
-    void shouldSayThatItNeedsANetwork() throws IOException {
-        for (String failure : List.of(
-                "curl: Failed to fetch https://127.0.0.1:1/apache-maven-3.9.11-bin.zip",
-                "[ERROR] Could not transfer artifact io.grpc:grpc-bom:pom:1.85.1 from/to central")) {
-            script("mvnw", "echo '" + failure + "'; exit 1");
-            assertRefused(failure, "needs a connection to Maven Central", "deploy/target/build.log");
-        }
-        script("mvnw", "echo '[ERROR] Node.java:[1,1] illegal character'; exit 1");
-        assertThat(assertRefused("illegal character")).doesNotContain("Maven Central");
+        script("mvnw", MAVEN);
+        assertThat(start().await(LIMIT).success()).contains("./mvnw -B package", SERVED);
     }
 
     @Test

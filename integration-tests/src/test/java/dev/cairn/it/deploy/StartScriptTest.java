@@ -189,22 +189,9 @@ class StartScriptTest {
     }
 
     @Test
-    void shouldTellTheVersionBeforeItIsBuilt() throws Exception {
-        Path checkout = directory.resolve("checkout");
-        copyScripts(Files.createDirectory(checkout));
-        for (String file : List.of("pom.xml", "server/config/src/main/java/dev/cairn/config/Release.java")) {
-            Files.createDirectories(checkout.resolve(file).getParent());
-            Files.copy(Programs.repository().resolve(file), checkout.resolve(file));
-        }
-        assertThat(versionIn(checkout))
-                .isEqualTo(COMMIT.matcher(versionIn(Programs.repository()))
-                        .replaceFirst("Git SHA: Not provided (${version})"));
-    }
-
-    @Test
     void shouldNameTheCommitOfTheBuildAndItsDate() {
         Path git = Programs.repository().resolve(".git");
-        Matcher build = COMMIT.matcher(versionIn(Programs.repository()));
+        Matcher build = COMMIT.matcher(version());
         boolean namesCommit = build.find();
         assertThat(namesCommit).as("the version names a commit").isEqualTo(Files.exists(git));
         if (namesCommit) {
@@ -218,8 +205,8 @@ class StartScriptTest {
         }
     }
 
-    private String versionIn(Path checkout) {
-        return start(Map.of(), checkout.resolve("bin/etcd").toString(), "--version")
+    private String version() {
+        return start(Map.of(), Programs.repository().resolve("bin/etcd").toString(), "--version")
                 .success();
     }
 

@@ -58,19 +58,21 @@ public final class CommandLine {
         if (values.get(Options.VERSION)) {
             return new Outcome.Exit(0, Release.versionText(), "", List.of());
         }
-        String file = values.get(Options.CONFIG_FILE);
-        if (file.isEmpty()) {
-            file = SavedText.ofVariable(environment.getOrDefault(Options.CONFIG_FILE.environmentName(), ""));
+        try {
+            String flag = values.get(Options.CONFIG_FILE);
+            String file = flag.isEmpty() ? StrayCharacters.checkedVariable(environment, Options.CONFIG_FILE) : flag;
+            return file.isEmpty() ? fromCommandLine() : fromFile(file);
+        } catch (ConfigException e) {
+            return failed(e.getMessage());
         }
-        return file.isEmpty() ? fromCommandLine() : fromFile(file);
     }
 
-    private Outcome fromCommandLine() {
+    private Outcome fromCommandLine() throws ConfigException {
         Outcome refused = readEnvironment();
         return refused != null ? refused : build(values, Validation.Source.COMMAND_LINE);
     }
 
-    private Outcome fromFile(String file) {
+    private Outcome fromFile(String file) throws ConfigException {
         configFile = file;
         Values fromFile = new Values();
         try {
@@ -79,8 +81,6 @@ public final class CommandLine {
         } catch (FileReader.BadUrl e) {
             return new Outcome.Exit(
                     e.status, "", e.getMessage() + "\nin the configuration file " + file + "\n", List.of());
-        } catch (ConfigException e) {
-            return failed(e.getMessage());
         }
         notices.add(ConfigNotice.info(
                 "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
@@ -94,9 +94,9 @@ public final class CommandLine {
      * A service manager records in a variable that the cluster exists. That must hold with a file too, or members that
      * start without their volumes would bootstrap an empty cluster. It has no effect on a member that has data.
      */
-    private void forbidBootstrapIfAsked(Values fromFile) {
+    private void forbidBootstrapIfAsked(Values fromFile) throws ConfigException {
         Option<String> state = Options.INITIAL_CLUSTER_STATE;
-        String variable = SavedText.ofVariable(environment.getOrDefault(state.environmentName(), ""));
+        String variable = StrayCharacters.checkedVariable(environment, state);
         if (!fromFile.isChanged(state) && (values.isChanged(state) || variable.equals("existing"))) {
             fromFile.put(state, "existing");
             notices.add(
@@ -236,7 +236,7 @@ public final class CommandLine {
      * Sets the options that the command line leaves out. Returns an exit if the variables cannot be used, otherwise
      * null.
      */
-    private @Nullable Outcome readEnvironment() {
+    private @Nullable Outcome readEnvironment() throws ConfigException {
         String error = null;
         Map<String, String> unknown = new TreeMap<>();
         for (Map.Entry<String, String> entry : environment.entrySet()) {
@@ -264,8 +264,7 @@ public final class CommandLine {
         }
         for (Option<?> option : options.values()) {
             String variable = option.environmentName();
-            String written = String.valueOf(unknown.get(variable));
-            String text = SavedText.ofVariable(written);
+            String text = StrayCharacters.checkedVariable(environment, option);
             if (text.isEmpty()) {
                 continue;
             }
@@ -278,7 +277,6 @@ public final class CommandLine {
                 return new Outcome.Exit(1, "", "", lines);
             }
             try {
-                text = SavedText.choose(option, written, text, notices);
                 values.put(option, option.parse(text));
                 notices.add(ConfigNotice.info(
                         "recognized and used environment variable",
@@ -309,12 +307,8 @@ public final class CommandLine {
         if (error != null) {
             return failed(error);
         }
-        try {
-            new IgnoredSettings(values).checkUnknownVariables(unknown);
-            return null;
-        } catch (ConfigException e) {
-            return failed(e.getMessage());
-        }
+        new IgnoredSettings(values).checkUnknownVariables(unknown);
+        return null;
     }
 
     /** A value for the log, without a password of its own or in a URL. */

@@ -4,7 +4,10 @@ import dev.cairn.config.YamlDocument.Numeral;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.gotext.GoText;
 import java.io.IOException;
+import java.io.Reader;
+import java.io.StringWriter;
 import java.math.BigInteger;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -16,6 +19,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /**
  * Reads {@code --config-file}: YAML, and so also JSON. As in etcd, keys are case-insensitive, most {@link UnknownKeys}
@@ -72,7 +76,7 @@ final class FileReader {
                 Object value = find(map, key);
                 if (value != null
                         && !(value.equals("") && (isTextOfParts(option) || option.kind == Option.Kind.CHOICE))) {
-                    into.put(option, convert(option, key, cleaned(option, value, notices)));
+                    into.put(option, convert(option, key, value));
                 }
             }
             refuseFieldsOfGo(map);
@@ -99,25 +103,25 @@ final class FileReader {
 
     private static Object parse(String path, List<ConfigNotice> notices, List<Map<?, ?>> dropped)
             throws ConfigException {
-        SavedText.Decoded file;
+        StringWriter text = new StringWriter();
         try {
             Path place = Path.of(path);
             if (Files.size(place) > FILE_BYTES_MAX) {
                 throw new ConfigException(
                         "configuration file " + path + " is larger than " + FILE_BYTES_MAX + " bytes");
             }
-            file = SavedText.decode(Files.readAllBytes(place));
+            try (Reader in = new UnicodeReader(Files.newInputStream(place))) {
+                in.transferTo(text);
+            }
+        } catch (CharacterCodingException e) {
+            throw new ConfigException("read " + path + ": the file is not in UTF-8; convert it");
         } catch (NoSuchFileException | AccessDeniedException e) {
             throw new ConfigException("open " + path + ": " + GoErrors.reason(e));
         } catch (IOException | IllegalArgumentException e) {
             throw new ConfigException("read " + path + ": " + e.getMessage());
         }
-        if (file.guessed()) {
-            notices.add(
-                    ConfigNotice.warn("the configuration file is not UTF-8 and is read as Windows-1252", "path", path));
-        }
         List<String> ignored = new ArrayList<>();
-        Object document = YamlDocument.parse(file.text(), FILE_BYTES_MAX, ignored::add, dropped::add);
+        Object document = YamlDocument.parse(text.toString(), FILE_BYTES_MAX, ignored::add, dropped::add);
         ignored.stream()
                 .limit(UnknownKeys.WARNINGS_MAX)
                 .forEach(part -> notices.add(ConfigNotice.warn(
@@ -151,13 +155,10 @@ final class FileReader {
         return found;
     }
 
-    private static Object cleaned(Option<?> option, Object value, List<ConfigNotice> notices) throws ConfigException {
-        return value instanceof String text
-                ? SavedText.choose(option, text, SavedText.withoutTypographicQuotes(text), notices)
-                : value;
-    }
-
     private static Object convert(Option<?> option, String key, Object value) throws ConfigException, BadUrl {
+        if (value instanceof String text) {
+            StrayCharacters.check(key, text);
+        }
         switch (option.kind) {
             case BOOL, UNSIGNED, UNSIGNED_32, SIGNED, DURATION, STRINGS -> {
                 return value instanceof String text ? asFlag(option, key, text) : typed(option, key, value);
@@ -264,7 +265,8 @@ final class FileReader {
             if (!(element instanceof String text)) {
                 throw new ConfigException(TYPE_ERROR + typeOf(element) + field(option, key) + " of type string");
             }
-            texts.add(SavedText.withoutTypographicQuotes(text));
+            StrayCharacters.check(key, text);
+            texts.add(text);
         }
         return List.copyOf(texts);
     }

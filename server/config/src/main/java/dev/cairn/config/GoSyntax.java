@@ -1,6 +1,7 @@
 package dev.cairn.config;
 
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.gotext.GoText;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,9 +47,6 @@ public final class GoSyntax {
      * no option distinguishes limits of that size.
      */
     public static long unsigned(String text) throws ConfigException {
-        if (isPlain(text)) {
-            return Long.parseLong(text);
-        }
         if (text.startsWith("+") || text.startsWith("-")) {
             throw new ConfigException(SYNTAX);
         }
@@ -59,10 +57,21 @@ public final class GoSyntax {
         return value.min(INT64_MAX).longValue();
     }
 
-    public static long signed(String text) throws ConfigException {
-        if (isPlain(text)) {
-            return Long.parseLong(text);
+    public static long unsigned32(String text) throws ConfigException {
+        long value = unsigned(text);
+        if (value > 0xffff_ffffL) {
+            throw new ConfigException(RANGE);
         }
+        return value;
+    }
+
+    /** Rewords an error of this class as a function of Go's package strconv does. */
+    public static ConfigException strconvError(String function, String text, ConfigException error) {
+        String reason = RANGE.equals(error.getMessage()) ? "value out of range" : "invalid syntax";
+        return new ConfigException("strconv." + function + ": parsing " + GoText.quote(text) + ": " + reason);
+    }
+
+    public static long signed(String text) throws ConfigException {
         BigInteger value = whole(text);
         if (value.compareTo(INT64_MAX) > 0 || value.compareTo(INT64_MIN) < 0) {
             throw new ConfigException(RANGE);
@@ -75,20 +84,6 @@ public final class GoSyntax {
         boolean negative = text.startsWith("-");
         BigInteger magnitude = magnitude(negative || text.startsWith("+") ? text.substring(1) : text);
         return negative ? magnitude.negate() : magnitude;
-    }
-
-    /** The common case: at most 18 decimal digits without a leading zero, which always fit. */
-    private static boolean isPlain(String text) {
-        int length = text.length();
-        if (length == 0 || length > 18 || (length > 1 && text.charAt(0) == '0')) {
-            return false;
-        }
-        for (int i = 0; i < length; i++) {
-            if (text.charAt(i) < '0' || text.charAt(i) > '9') {
-                return false;
-            }
-        }
-        return true;
     }
 
     private static BigInteger magnitude(String text) throws ConfigException {

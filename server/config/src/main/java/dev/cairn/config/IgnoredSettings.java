@@ -56,7 +56,7 @@ final class IgnoredSettings {
         for (Option<?> option : GUARDS) {
             check(option, flags.get(option), "--" + option.name + beside);
             String variable = option.environmentName();
-            checkText(option, SavedText.ofVariable(environment.getOrDefault(variable, "")), variable + beside);
+            checkText(option, StrayCharacters.checkedVariable(environment, option), variable + beside);
         }
     }
 
@@ -77,7 +77,7 @@ final class IgnoredSettings {
             if (meant != null
                     && GUARDS.contains(meant)
                     && meant != Options.DATA_DIR
-                    && isGuard(meant, valueOf(meant, SavedText.ofVariable(variable.getValue())))
+                    && isGuard(meant, valueOf(meant, variable.getValue()))
                     && !isGuard(meant, used.get(meant))) {
                 throw new ConfigException("the variable " + name + " is unknown, and has no effect; set "
                         + meant.environmentName() + ", or unset that variable");

@@ -156,17 +156,11 @@ final class Option<T> {
     }
 
     private static Long unsigned32(String text) throws ConfigException {
-        String reason;
         try {
-            long value = GoSyntax.unsigned(text);
-            if (value <= 0xffff_ffffL) {
-                return value;
-            }
-            reason = "value out of range";
+            return GoSyntax.unsigned32(text);
         } catch (ConfigException e) {
-            reason = GoSyntax.RANGE.equals(e.getMessage()) ? "value out of range" : "invalid syntax";
+            throw GoSyntax.strconvError("ParseUint", text, e);
         }
-        throw new ConfigException("strconv.ParseUint: parsing " + GoText.quote(text) + ": " + reason);
     }
 
     private static Duration duration(String text) throws ConfigException {

@@ -8,6 +8,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /** Reads a password from a file of one line in UTF-8. Stateless. */
 public final class PasswordFile {
@@ -17,12 +18,10 @@ public final class PasswordFile {
     /** Far more than a password with its line ends. */
     private static final int READ_BYTES = 1024;
 
-    private static final String BYTE_ORDER_MARK = "\uFEFF";
-
     private PasswordFile() {}
 
     /**
-     * Returns the password without a byte order mark and final line ends, which editors add. Blanks are part of it.
+     * Returns the password without its line end. Blanks are part of it.
      *
      * @throws IOException if the file cannot be read or holds no usable password; the message names the file
      */
@@ -38,29 +37,18 @@ public final class PasswordFile {
         } catch (IOException e) {
             throw unusable(file, "cannot be read: " + GoErrors.text(e));
         }
-        int begin = text.startsWith(BYTE_ORDER_MARK) ? 1 : 0;
-        int end = text.length();
-        while (end > begin && isLineEnd(text.charAt(end - 1))) {
-            end--;
+        List<String> lines = text.lines().filter(line -> !line.isEmpty()).toList();
+        if (lines.size() != 1) {
+            throw unusable(file, lines.isEmpty() ? "is empty" : "has several lines; keep only the password");
         }
-        String password = text.substring(begin, end);
-        if (password.isEmpty()) {
-            throw unusable(file, "is empty");
-        }
-        if (password.indexOf('\0') >= 0) {
-            throw unusable(file, "contains a zero byte; if it is in UTF-16, convert it to UTF-8");
-        }
-        if (password.chars().anyMatch(PasswordFile::isLineEnd)) {
-            throw unusable(file, "has several lines; keep only the password");
+        String password = lines.get(0);
+        if (password.startsWith("\uFEFF") || password.contains("\0")) {
+            throw unusable(file, "has a byte order mark or a zero byte; save it as plain UTF-8");
         }
         if (password.getBytes(StandardCharsets.UTF_8).length > PASSWORD_BYTES) {
             throw unusable(file, "has a password of more than " + PASSWORD_BYTES + " bytes; choose a shorter one");
         }
         return password;
-    }
-
-    private static boolean isLineEnd(int character) {
-        return character == '\n' || character == '\r';
     }
 
     private static IOException unusable(Path file, String fault) {

@@ -186,23 +186,6 @@ class FileReaderTest {
     }
 
     @Test
-    void shouldFindADirectoryThatEtcdCreatedWithABlankInItsName() throws IOException {
-        Path clean = directory.resolve("data");
-        Map<String, String> variables = Map.of("ETCD_DATA_DIR", clean + " ");
-        assertThat(CommandLine.read(List.of(), variables))
-                .isInstanceOfSatisfying(
-                        Outcome.Start.class,
-                        start -> assertThat(start.config().dataDir()).isEqualTo(clean));
-        Path written = Files.createDirectory(directory.resolve("data "));
-        assertThat(CommandLine.read(List.of(), variables))
-                .isInstanceOfSatisfying(
-                        Outcome.Start.class,
-                        start -> assertThat(start.config().dataDir()).isEqualTo(written));
-        Files.createDirectory(clean);
-        assertThat(CommandLine.read(List.of(), variables).toString()).contains("both exist");
-    }
-
-    @Test
     void shouldKeepDefaultsForEmptyValues() throws IOException {
         assertThat(config("max-wals: 5\nname:\n").name()).isEqualTo("default");
 

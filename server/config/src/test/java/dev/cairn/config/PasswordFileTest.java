@@ -20,7 +20,7 @@ class PasswordFileTest {
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {" pä'ss ", " pä'ss \n", " pä'ss \r\n\r\n", " pä'ss \r", "\uFEFF pä'ss \r\n"})
+    @ValueSource(strings = {" pä'ss ", " pä'ss \n", " pä'ss \r\n\r\n", " pä'ss \r"})
     void shouldDropOnlyWhatEditorsAdd(String text) throws IOException {
         assertThat(PasswordFile.read(Files.writeString(directory.resolve("file"), text)))
                 .isEqualTo(" pä'ss ");
@@ -32,7 +32,8 @@ class PasswordFileTest {
         assertRefused("one\ntwo".getBytes(UTF_8), "has several lines");
         assertRefused("pä".getBytes(ISO_8859_1), "is not in UTF-8");
         assertRefused("secret".getBytes(UTF_16), "is not in UTF-8");
-        assertRefused("secret".getBytes(UTF_16LE), "contains a zero byte");
+        assertRefused("secret".getBytes(UTF_16LE), "has a byte order mark or a zero byte");
+        assertRefused("\uFEFFsecret".getBytes(UTF_8), "has a byte order mark");
         assertRefused("ä".repeat(37).getBytes(UTF_8), "has a password of more than 72 bytes");
         assertThatThrownBy(() -> PasswordFile.read(directory)).hasMessageContaining(directory + " cannot be read");
     }

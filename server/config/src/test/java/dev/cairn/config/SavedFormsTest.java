@@ -88,7 +88,6 @@ class SavedFormsTest {
                         "UTF-16 of Windows",
                         (UnaryOperator<String>) clean -> '\ufeff' + clean,
                         StandardCharsets.UTF_16LE),
-                Arguments.of("Windows-1252", with("first", "f\u00efrst"), Charset.forName("windows-1252")),
                 form("other scripts in a comment", with("first", "\u4fe9\u6751 \ud83d\ude00")),
                 form("blank lines", with("m1\n", "m1\n\n   \n")),
                 form("blanks at the end of lines", with("\n", "  \n")),
@@ -99,8 +98,6 @@ class SavedFormsTest {
                 form("a document marker", clean -> "---\n" + clean + "...\n"),
                 form("double quotes", with("m1", "\"m1\"")),
                 form("single quotes", with("/var/lib/etcd", "'/var/lib/etcd'")),
-                form("typographic quotes", with("/var/lib/etcd", "\u201c/var/lib/etcd\u201d")),
-                form("German quotes", with("m1", "\u201em1\u201c")),
                 form("a number in quotes", with("8589934592", "\"8589934592\"")),
                 form("a number with underscores", with("8589934592", "8_589_934_592")),
                 form("a duration as on the command line", with("500000000", "500ms")),
@@ -125,6 +122,9 @@ class SavedFormsTest {
                 Arguments.of(with("  auto-tls", "\tauto-tls"), "line 14: .*Do not use .*TAB.* for indentation.*"),
                 Arguments.of(with("# the", "```yaml\n# the"), "line 1: .*'`'.*"),
                 Arguments.of(with("name: m1", "name: \"m1"), "line \\d+: .*"),
+                Arguments.of(with("/var/lib/etcd", "\u201c/var/lib/etcd\u201d"), "data-dir is in typographic quotes"),
+                Arguments.of(with("m1", "\u201em1\u201c"), "name is in typographic quotes"),
+                Arguments.of(with("stderr", "\u2018stderr\u2019"), "log-outputs is in typographic quotes"),
                 Arguments.of(with("true", "maybe"), ".*string.*pre-vote of type bool"),
                 Arguments.of(with("8589934592", "8GB"), ".*string.*quota-backend-bytes of type int64"),
                 Arguments.of(with("8589934592", "8,589,934,592"), ".*string.*quota-backend-bytes of type int64"),
@@ -158,7 +158,6 @@ class SavedFormsTest {
      */
     static Stream<Arguments> values() {
         return Stream.of(
-                form("as it is", value -> value),
                 form("Windows line ends", value -> value + '\r'),
                 form("blanks around", value -> "  " + value + "\t "),
                 form("double quotes", value -> '"' + value + '"'),
@@ -169,12 +168,39 @@ class SavedFormsTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("values")
-    void shouldReadLikeCleanVariables(String name, UnaryOperator<String> change, Charset charset) {
-        Map<String, Object> clean = started(CommandLine.read(List.of(), VARIABLES));
-        assertThat(clean).containsEntry("name", "m1");
-        Map<String, String> saved = new HashMap<>(VARIABLES);
-        saved.replaceAll((variable, value) -> change.apply(value));
-        assertThat(started(CommandLine.read(List.of(), saved))).isEqualTo(clean);
+    void shouldRefuseAVariableWithStrayCharacters(String name, UnaryOperator<String> change, Charset charset) {
+        assertThat(started(CommandLine.read(List.of(), VARIABLES))).containsEntry("name", "m1");
+
+        VARIABLES.forEach((variable, value) -> {
+            Map<String, String> saved = new HashMap<>(VARIABLES);
+            saved.put(variable, change.apply(value));
+            assertRefused(CommandLine.read(List.of(), saved), variable + " has quotes, blanks or a Windows line end");
+        });
+    }
+
+    @Test
+    void shouldNotLoseAQuotedClusterStateBesideAFile() throws IOException {
+        Path file = Files.writeString(directory.resolve("etcd.yml"), CLEAN);
+        Map<String, String> state = Map.of("ETCD_INITIAL_CLUSTER_STATE", "\"existing\"");
+        assertRefused(
+                CommandLine.read(List.of("--config-file=" + file), state), "ETCD_INITIAL_CLUSTER_STATE has quotes");
+    }
+
+    @Test
+    void shouldTakeQuotesAndBlanksWithinAVariableOrAroundAFlag() {
+        assertThat(started(CommandLine.read(List.of("--data-dir=\"a\" "), Map.of("ETCD_NAME", "Ann's \"first\""))))
+                .containsEntry("data-dir", "\"a\" ")
+                .containsEntry("name", "Ann's \"first\"");
+    }
+
+    @Test
+    void shouldNameAnEncodingThatItCannotRead() throws IOException {
+        byte[] file = CLEAN.replace("first", "f\u00efrst").getBytes(StandardCharsets.ISO_8859_1);
+        assertRefused(read(file), "etcd (copy 2).YML: the file is not in UTF-8");
+    }
+
+    private static void assertRefused(Outcome outcome, String reason) {
+        assertThat(outcome).isInstanceOf(Outcome.Exit.class).asString().contains(reason);
     }
 
     @Test

@@ -22,13 +22,10 @@ export function parseImport(name, bytes) {
 }
 
 function parse(bytes) {
-  // PowerShell saves the output of etcdctl in UTF-16.
-  const encoding =
-    bytes[0] === 0xff || bytes[1] === 0 ? "utf-16le" : bytes[0] === 0xfe || bytes[0] === 0 ? "utf-16be" : "utf-8";
   try {
-    return JSON.parse(new TextDecoder(encoding).decode(bytes));
+    return JSON.parse(new TextDecoder().decode(bytes));
   } catch (error) {
-    throw new Error(`it is cut off, or is not JSON (${error.message})`, { cause: error });
+    throw new Error(`it is cut off, or is not JSON in UTF-8 (${error.message})`, { cause: error });
   }
 }
 

@@ -19,6 +19,7 @@ import java.util.List;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
@@ -28,12 +29,18 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
 import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
+import software.amazon.awssdk.retries.api.RetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /** Configures the SDK's client so that other vendors understand it, and that no request waits for ever. Immutable. */
 final class Connections {
     private static final int CONNECT_MILLIS = 10_000;
+    private static final int ATTEMPTS_MAX = 10;
+
+    /** A request fails after the time of this many attempts that hang. */
+    private static final int TIMEOUTS_MAX = 4;
 
     private final BucketUrl url;
     private final Duration limit;
@@ -79,12 +86,28 @@ final class Connections {
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 // Not every vendor reads signed chunks. After "Expect", the JDK drops the text of an error.
                 .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
-                .overrideConfiguration(client ->
-                        client.apiCallAttemptTimeout(limit).addExecutionInterceptor(new DetourOnRetry(dialer)));
+                .overrideConfiguration(client -> client.apiCallAttemptTimeout(limit)
+                        .apiCallTimeout(limit.multipliedBy(TIMEOUTS_MAX))
+                        .retryStrategy(retries())
+                        .addExecutionInterceptor(new DetourOnRetry(dialer)));
         if (url.endpoint() != null) {
             builder.endpointOverride(url.endpoint());
         }
         return builder.build();
+    }
+
+    /**
+     * Outlasts half a minute of throttling, because a restore fails if any one of its thousands of requests does. Other
+     * failures are reported within two seconds.
+     */
+    private static RetryStrategy retries() {
+        return AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                .maxAttempts(ATTEMPTS_MAX)
+                .circuitBreakerEnabled(false)
+                .backoffStrategy(BackoffStrategy.exponentialDelay(Duration.ofMillis(50), Duration.ofMillis(200)))
+                .throttlingBackoffStrategy(
+                        BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(500), Duration.ofSeconds(8)))
+                .build();
     }
 
     /** Null if none is configured. Unlike the SDK's own search, this does not ask the machine's metadata service. */

@@ -4,7 +4,6 @@ import com.google.crypto.tink.subtle.AesGcmHkdfStreaming;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.remote.Encryption;
 import dev.cairn.crypto.Digests;
-import dev.cairn.files.ByteOrderMark;
 import dev.cairn.gotext.GoErrors;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,8 +65,7 @@ final class KeyFileEncryption implements Encryption {
         if (content.length > FILE_BYTES_MAX) {
             throw invalid(file, "is longer than " + FILE_BYTES_MAX + " bytes");
         }
-        List<String> lines = new String(content, ByteOrderMark.charset(content, StandardCharsets.UTF_8))
-                .replace("\uFEFF", "")
+        List<String> lines = new String(content, StandardCharsets.UTF_8)
                 .lines()
                 .map(String::strip)
                 .toList();
@@ -78,7 +76,9 @@ final class KeyFileEncryption implements Encryption {
                 continue;
             }
             if (line.length() != 2 * KEY_BYTES || !line.chars().allMatch(HexFormat::isHexDigit)) {
-                throw invalid(file, "has something else than 64 hex digits in line " + (i + 1));
+                throw invalid(
+                        file,
+                        "has something else than 64 hex digits in line " + (i + 1) + ", or is not in plain ASCII");
             }
             keys.add(key(HEX.parseHex(line)));
         }

@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.backup.remote.Bucket;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -21,10 +20,6 @@ import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 
 /** A bucket, through the SDK. Thread-safe. The first request creates the client, so that a start does not wait. */
 final class S3Bucket implements Bucket {
-    /** The pause before a throttled request is repeated doubles from the first value to the second. */
-    private static final long FIRST_PAUSE_MILLIS = 500;
-
-    private static final long LAST_PAUSE_MILLIS = 8000;
 
     private final String name;
     private final Supplier<S3Client> newClient;
@@ -94,30 +89,11 @@ final class S3Bucket implements Bucket {
     /** Makes a request. A failure names the action, the object and what the server said. */
     <T> T call(String action, String key, Function<S3Client, T> request) throws IOException {
         try {
-            return outlastThrottling(request);
+            return request.apply(client());
         } catch (NoSuchKeyException e) {
             throw new NoSuchFileException(url(key));
         } catch (SdkException e) {
             throw new IOException("cannot " + action + " " + url(key) + ": " + reason(e), e);
-        }
-    }
-
-    /** The SDK's own retries end within seconds, and a restore fails if any one of its thousands of requests does. */
-    private <T> T outlastThrottling(Function<S3Client, T> request) throws InterruptedIOException {
-        for (long pauseMillis = FIRST_PAUSE_MILLIS; ; pauseMillis *= 2) {
-            try {
-                return request.apply(client());
-            } catch (AwsServiceException e) {
-                if (!e.isThrottlingException() || pauseMillis > LAST_PAUSE_MILLIS) {
-                    throw e;
-                }
-            }
-            try {
-                Thread.sleep(pauseMillis);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new InterruptedIOException("interrupted while the bucket throttles requests");
-            }
         }
     }
 

@@ -115,13 +115,12 @@ class KeyFileEncryptionTest {
     }
 
     @Test
-    void shouldReadKeyFilesOfAnyEditor() throws IOException {
+    void shouldReadKeyFilesWithAnyLineEnds() throws IOException {
         byte[] plain = content(10);
         byte[] stored = encrypt(keys(KEY), plain);
         for (byte[] file : List.of(
-                ("\uFEFF" + KEY + "\r\n").getBytes(UTF_8),
-                ("# 2026\r\r\t" + KEY.toUpperCase(Locale.ROOT) + " \r").getBytes(UTF_8),
-                (KEY + "\r\n").getBytes(UTF_16))) {
+                (KEY + "\r\n").getBytes(UTF_8),
+                ("# 2026\r\r\t" + KEY.toUpperCase(Locale.ROOT) + " \r").getBytes(UTF_8))) {
             assertThat(decrypt(keys(file), stored)).isEqualTo(plain);
         }
     }
@@ -131,6 +130,9 @@ class KeyFileEncryptionTest {
         assertThatThrownBy(() -> keys(KEY + "\n\n" + OTHER.substring(1)))
                 .hasMessageContainingAll(directory.toString(), "line 3", "openssl rand -hex 32")
                 .hasMessageNotContaining("9876");
+        for (byte[] marked : List.of(("\uFEFF" + KEY).getBytes(UTF_8), KEY.getBytes(UTF_16))) {
+            assertThatThrownBy(() -> keys(marked)).hasMessageContaining("line 1, or is not in plain ASCII");
+        }
         assertThatThrownBy(() -> keys("# none\n")).hasMessageContaining("has no key");
         assertThatThrownBy(() -> keys(new byte[1 << 20])).hasMessageContaining("is longer than");
         assertThatThrownBy(() -> KeyFileEncryption.read(directory.resolve("none")))

@@ -2,10 +2,13 @@ package dev.cairn.v2;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.json.JsonEscapes;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class FormParameters {
     private static final String URL_ENCODED = "application/x-www-form-urlencoded";
+
+    /** Finds the text that etcd's error quotes. It ends with its name or value. */
+    private static final Pattern BAD_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})[^=]{0,2}");
 
     /** More than any valid request needs. Further parameters are not parsed. */
     private static final int PARAMETERS_MAX = 1000;
@@ -67,36 +73,19 @@ final class FormParameters {
                 problem = problem.isEmpty() ? "invalid semicolon separator in query" : problem;
                 continue;
             }
-            int equals = pair.indexOf('=');
-            try {
-                ByteString name = decode(equals < 0 ? pair : pair.substring(0, equals));
-                ByteString value = equals < 0 ? ByteString.EMPTY : decode(pair.substring(equals + 1));
-                values.putIfAbsent(name.toStringUtf8(), value);
-            } catch (BadEscape e) {
-                problem = problem.isEmpty() ? e.getMessage() : problem;
+            Matcher bad = BAD_ESCAPE.matcher(pair);
+            if (bad.find()) {
+                problem = problem.isEmpty() ? "invalid URL escape " + JsonEscapes.V2_KEYS.quote(bad.group()) : problem;
+                continue;
             }
+            String[] parts = pair.split("=", 2);
+            values.putIfAbsent(decode(parts[0]).toStringUtf8(), decode(parts.length == 1 ? "" : parts[1]));
         }
         return problem;
     }
 
-    private static ByteString decode(String text) throws BadEscape {
-        byte[] bytes = new byte[text.length()];
-        int length = 0;
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '%') {
-                int high = i + 1 < text.length() ? Character.digit(text.charAt(i + 1), 16) : -1;
-                int low = i + 2 < text.length() ? Character.digit(text.charAt(i + 2), 16) : -1;
-                if (high < 0 || low < 0) {
-                    throw new BadEscape(text.substring(i, Math.min(text.length(), i + 3)));
-                }
-                bytes[length++] = (byte) (high << 4 | low);
-                i += 2;
-            } else {
-                bytes[length++] = (byte) (c == '+' ? ' ' : c);
-            }
-        }
-        return ByteString.copyFrom(bytes, 0, length);
+    private static ByteString decode(String text) {
+        return ByteString.copyFrom(URLDecoder.decode(text, StandardCharsets.ISO_8859_1), StandardCharsets.ISO_8859_1);
     }
 
     boolean has(String name) {
@@ -111,18 +100,5 @@ final class FormParameters {
     /** Empty if the parameter is missing. */
     String text(String name) {
         return bytes(name).toStringUtf8();
-    }
-
-    private static final class BadEscape extends Exception {
-        private static final long serialVersionUID = 1L;
-
-        BadEscape(String escape) {
-            super("invalid URL escape " + JsonEscapes.V2_KEYS.quote(escape), null, false, false);
-        }
-
-        @Override
-        public String getMessage() {
-            return java.util.Objects.requireNonNullElse(super.getMessage(), "");
-        }
     }
 }

@@ -1,40 +1,33 @@
 package dev.cairn.crypto;
 
-import dev.cairn.files.ByteOrderMark;
+import java.io.IOException;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateParsingException;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.bouncycastle.util.encoders.DecoderException;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemReader;
 
 /**
  * One block of a PEM file. Immutable, except for the content, which belongs to the caller.
  *
- * <p>Files are accepted in all forms that editors and scripts produce: with any line ends, also as literal {@code \n},
- * with indented or very long lines, with a byte order mark, in UTF-16, and with several blocks on one line. Text around
- * the blocks is ignored, and so is a block whose first line is a comment. A damaged block is always reported with its
- * line.
+ * <p>As in etcd, text around the blocks is ignored, and a block counts only if it begins its line: an operator may have
+ * retired a certificate by indenting it. Unlike in etcd, no block is passed over in silence, unless it is a comment.
  *
  * @param type the label, such as {@code CERTIFICATE}
- * @param headers the lines before the content; empty in most files
  * @param line the line where the block begins, counted from 1
- * @param inset whether its line begins with blanks, quotes or the name of a variable, so that Go does not see it
+ * @param isEncrypted whether the content is encrypted with a password
  */
-public record PemBlock(String type, String headers, byte[] content, int line, boolean inset) {
+public record PemBlock(String type, byte[] content, int line, boolean isEncrypted) {
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([^\n-]*)-----");
     private static final Pattern END = Pattern.compile("-----END [^\n-]*-----");
-
-    /** What may stand before a block in its line: blanks, quotes, a byte order mark, or the name of a variable. */
-    private static final Pattern LEAD =
-            Pattern.compile("[\\s\"'\u00ef\u00bb\u00bf\ufeff]*|[\\s\"{]*[\\w.-]+\"?\\s*[=:][\\s\"']*");
-
-    /** Nobody sees a byte order mark, so it is never meant to retire a block. */
-    private static final Pattern PLAIN_LEAD = Pattern.compile("[\u00ef\u00bb\u00bf\ufeff]*");
 
     /** An error in a file, with its line. */
     public static final class MalformedPemException extends Exception {
@@ -80,82 +73,51 @@ public record PemBlock(String type, String headers, byte[] content, int line, bo
 
     /** @param damaged receives the first error for each type */
     private static List<PemBlock> read(byte[] file, Map<String, MalformedPemException> damaged) {
-        String text = text(file);
-        int afterBlock = 0;
         List<PemBlock> blocks = new ArrayList<>();
-        Matcher begin = BEGIN.matcher(text);
         int line = 1;
-        int counted = 0;
-        while (begin.find()) {
-            line += lines(text, counted, begin.start());
-            counted = begin.start();
-            String type = begin.group(1);
-            int lineStart = Math.max(afterBlock, text.lastIndexOf('\n', begin.start()) + 1);
-            if (!LEAD.matcher(text).region(lineStart, begin.start()).matches()) {
-                // An operator retires a certificate like this, and etcd does not trust it.
-                continue;
-            }
-            boolean followsBlock = afterBlock > 0 && lineStart == afterBlock;
-            boolean inset = !followsBlock
-                    && !PLAIN_LEAD
-                            .matcher(text)
-                            .region(lineStart, begin.start())
-                            .matches();
-            int end = text.indexOf("-----", begin.end());
-            String last = "-----END " + type + "-----";
-            try {
-                if (end < 0 || !text.startsWith(last, end)) {
-                    throw new MalformedPemException(
-                            "line " + line + ": the " + type + " that begins here does not end with \"" + last + "\"");
+        String lead = "";
+        // The reader gets one block at a time, because it would skip an indented one, and stop at a damaged one.
+        for (String part : text(file).split("(?=-----BEGIN )", -1)) {
+            Matcher begin = BEGIN.matcher(part);
+            if (begin.lookingAt() && !lead.contains("#")) {
+                try {
+                    blocks.add(block(begin.group(1), lead, part, line));
+                } catch (MalformedPemException e) {
+                    damaged.putIfAbsent(begin.group(1), e);
                 }
-                afterBlock = end + last.length();
-                blocks.add(block(type, text.substring(begin.end(), end), line, inset));
-            } catch (MalformedPemException e) {
-                damaged.putIfAbsent(type, e);
             }
-            begin.region(Math.max(afterBlock, begin.end()), text.length());
+            line += (int) part.chars().filter(c -> c == '\n').count();
+            lead = part.substring(part.lastIndexOf('\n') + 1);
         }
         return blocks;
     }
 
-    private static PemBlock block(String type, String body, int line, boolean inset) throws MalformedPemException {
-        // Headers end with the last line that has a colon, as base64 has none.
-        int colon = body.lastIndexOf(':');
-        int content = colon < 0 ? 0 : body.indexOf('\n', colon) + 1;
-        StringBuilder letters = new StringBuilder(body.length());
-        for (int i = content; i < body.length(); i++) {
-            char c = body.charAt(i);
-            if (!Character.isWhitespace(c)) {
-                if (!isBase64(c)) {
-                    throw new MalformedPemException("line " + (line + lines(body, 0, i)) + ": the " + type
-                            + " has a character that is not base64 (0x" + Integer.toHexString(c) + ")");
-                }
-                letters.append(c);
-            }
+    /** @param lead what stands before the block in its line */
+    private static PemBlock block(String type, String lead, String text, int line) throws MalformedPemException {
+        String subject = "line " + line + ": the " + type;
+        // Nobody sees a byte order mark, so it is never meant to retire a block.
+        if (!lead.isEmpty() && !lead.equals("\ufeff")) {
+            throw new MalformedPemException(subject + " is indented or quoted, or does not begin its line");
         }
-        try {
-            return new PemBlock(
-                    type, body.substring(0, content), Base64.getDecoder().decode(letters.toString()), line, inset);
-        } catch (IllegalArgumentException e) {
-            throw new MalformedPemException("line " + line + ": the " + type + " that begins here is incomplete");
+        PemObject object;
+        try (PemReader reader = new PemReader(new StringReader(text))) {
+            object = reader.readPemObject();
+        } catch (IOException | DecoderException e) {
+            object = null;
         }
+        if (object == null) {
+            throw new MalformedPemException(
+                    subject + " that begins here is not lines of base64, followed by \"-----END " + type + "-----\"");
+        }
+        return new PemBlock(
+                type,
+                object.getContent(),
+                line,
+                type.startsWith("ENCRYPTED") || text.contains("Proc-Type: 4,ENCRYPTED"));
     }
 
-    /** Decodes the file and converts all line ends to line feeds. */
     private static String text(byte[] file) {
-        return new String(file, ByteOrderMark.charset(file, StandardCharsets.ISO_8859_1))
-                .replace("\\r", "\r")
-                .replace("\\n", "\n")
-                .replace("\r\n", "\n")
-                .replace('\r', '\n');
-    }
-
-    private static int lines(String text, int from, int to) {
-        return (int) text.substring(from, to).chars().filter(c -> c == '\n').count();
-    }
-
-    private static boolean isBase64(char c) {
-        return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || "+/=".indexOf(c) >= 0;
+        return new String(file, StandardCharsets.UTF_8);
     }
 
     /** Whether the label is that of a certificate. openssl may have appended trust settings to the content. */
@@ -166,10 +128,5 @@ public record PemBlock(String type, String headers, byte[] content, int line, bo
     /** The first DER element of the content, without anything after it. */
     public byte[] firstElement() throws CertificateParsingException {
         return new Der(content).next().encoded();
-    }
-
-    /** Whether the content is encrypted with a password. */
-    public boolean isEncrypted() {
-        return type.startsWith("ENCRYPTED") || headers.contains("ENCRYPTED");
     }
 }

@@ -177,7 +177,7 @@ public final class PemKeys {
                     .findFirst()
                     .orElse(blocks.isEmpty() ? null : blocks.get(0));
             if (chosen == null) {
-                throw new UnreadableKeyException(kind.expectation, new IOException("no PEM block"));
+                throw new UnreadableKeyException(kind.expectation, new IOException("no PEM block in ASCII"));
             }
             if (chosen.isEncrypted()) {
                 throw new UnreadableKeyException(

@@ -19,22 +19,15 @@ class PemBlockTest {
         String clean = A + B;
         Map<String, String> texts = new LinkedHashMap<>();
         texts.put("clean", clean);
-        texts.put("no line end between", clean.replace("-----\n-----", "----------"));
         texts.put("no line end at the end", clean.strip());
         texts.put("Windows", clean.replace("\n", "\r\n"));
-        texts.put("old Mac", clean.replace("\n", "\r"));
         texts.put("blank lines", clean.replace("\n", "\n\n"));
-        texts.put("indented", clean.replaceAll("(?m)^", "\t  "));
         texts.put("blanks at the ends of lines", clean.replace("\n", " \t\n"));
         texts.put("long lines", clean.replace("AAEC\n", "AAEC"));
-        texts.put("one line", clean.replace("\n", ""));
-        texts.put("escaped", clean.replace("\n", "\\n"));
         texts.put("text around", "subject=x\n" + A + "issuer: y\n" + B + "end\n");
         Map<String, byte[]> forms = new LinkedHashMap<>();
         texts.forEach((what, text) -> forms.put(what, text.getBytes(StandardCharsets.US_ASCII)));
         forms.put("UTF-8 with a mark", ("\ufeff" + clean).getBytes(StandardCharsets.UTF_8));
-        forms.put("UTF-16", ("\ufeff" + clean).getBytes(StandardCharsets.UTF_16LE));
-        forms.put("UTF-16, other order", ("\ufeff" + clean).getBytes(StandardCharsets.UTF_16BE));
         return forms;
     }
 
@@ -61,11 +54,17 @@ class PemBlockTest {
 
     @Test
     void shouldNameTheLineOfDamage() {
-        refuses(A + B.substring(0, 25), "line 5: the X that begins here does not end with \"-----END X-----\"");
+        refuses(
+                A + B.substring(0, 25),
+                "line 5: the X that begins here is not lines of base64, followed by \"-----END X");
         refuses(A.replace("-----END CERTIFICATE-----\n", "") + B, "line 1: the CERTIFICATE that begins here");
         refuses(A + B.replace("END X", "END Y"), "line 5: the X that begins here");
-        refuses(B + A.replace("AwQ=", "Aw?="), "line 6: the CERTIFICATE has a character that is not base64 (0x3f)");
-        refuses(B + A.replace("AwQ=", "A"), "line 4: the CERTIFICATE that begins here is incomplete");
+        for (String damaged : List.of(A.replace("AwQ=", "Aw?="), A.replace("AwQ=", "A"), A.replace("\n", "\\n"))) {
+            refuses(B + damaged, "line 4: the CERTIFICATE that begins here");
+        }
+        refuses(A.replace("\n", ""), "line 1: the CERTIFICATE that begins here");
+        refuses(A + B.indent(2), "line 5: the X is indented or quoted");
+        refuses(A.strip() + B, "line 4: the X is indented or quoted, or does not begin its line");
     }
 
     private static void refuses(String text, String message) {
@@ -79,9 +78,11 @@ class PemBlockTest {
         String valid = "-----BEGIN A-----\nAAAA\n-----END A-----\n";
         for (String retired :
                 List.of("# " + valid, valid.replaceAll("(?m)^", "#"), "old: see -----BEGIN A-----\n", "x" + valid)) {
-            assertThat(PemBlock.in((retired + valid).getBytes(StandardCharsets.US_ASCII)))
+            List<String> warnings = new ArrayList<>();
+            assertThat(PemBlock.in((retired + valid).getBytes(StandardCharsets.US_ASCII), warnings::add))
                     .as(retired)
                     .hasSize(1);
+            assertThat(warnings).as(retired).hasSize(retired.startsWith("#") ? 0 : 1);
         }
         List<String> skipped = new ArrayList<>();
         assertThat(PemBlock.in(("-----BEGIN A-----\nAA\n" + valid).getBytes(StandardCharsets.US_ASCII), skipped::add))

@@ -17,6 +17,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Message;
 
 /** One search for DNS records at the name servers. Confined to one thread; blocks. */
 final class NameRecords {
@@ -75,16 +77,16 @@ final class NameRecords {
 
     private <T> List<T> ask(InetSocketAddress server, Question<T> question) throws IOException {
         if (!settings.tcpOnly()) {
-            byte[] response = overUdp(server, question);
-            if (!Question.isTruncated(response)) {
+            Message response = overUdp(server, question);
+            if (!response.getHeader().getFlag(Flags.TC)) {
                 return question.records(response);
             }
         }
-        return question.records(overTcp(server, question.query()));
+        return question.records(question.responseIn(overTcp(server, question.query())));
     }
 
     /** Ignores datagrams that do not belong to the question, because anyone can send those. */
-    private byte[] overUdp(InetSocketAddress server, Question<?> question) throws IOException {
+    private Message overUdp(InetSocketAddress server, Question<?> question) throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
             byte[] query = question.query();
             socket.connect(server);
@@ -95,9 +97,9 @@ final class NameRecords {
                 DatagramPacket packet = new DatagramPacket(block, block.length);
                 socket.setSoTimeout(millisLeft(startNanos));
                 socket.receive(packet);
-                byte[] message = Arrays.copyOf(block, packet.getLength());
-                if (question.isAnsweredBy(message)) {
-                    return message;
+                Message response = question.responseIn(Arrays.copyOf(block, packet.getLength()));
+                if (response != null) {
+                    return response;
                 }
             }
         }

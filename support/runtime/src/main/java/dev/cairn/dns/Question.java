@@ -1,56 +1,49 @@
 package dev.cairn.dns;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
+import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ProtocolException;
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
-import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.Header;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.OPTRecord;
+import org.xbill.DNS.PTRRecord;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.ReverseMap;
+import org.xbill.DNS.SRVRecord;
+import org.xbill.DNS.Section;
 
 /**
- * The bytes of one DNS query and of its response, by RFC 1035 and RFC 6891. The JDK's own client has no EDNS, and
- * cannot begin with TCP. Immutable.
+ * One DNS query, and the reading of its response. The JDK's own client has no EDNS, and cannot begin with TCP. dnsjava
+ * only encodes and decodes here: its resolvers would leave a thread and a shutdown hook in an application. Immutable.
  *
  * @param <T> the content of a record
  */
 final class Question<T> {
-    record Type<T>(int code, Function<ByteBuffer, T> reader) {}
+    record Type<T>(int code, Function<Record, T> reader) {}
 
-    static final Type<String> PTR = new Type<>(12, Question::name);
-    static final Type<Names.Service> SRV =
-            new Type<>(33, in -> new Names.Service(in.getChar(), in.getChar(), in.getChar(), name(in)));
+    static final Type<String> PTR = new Type<>(org.xbill.DNS.Type.PTR, ptr -> text(((PTRRecord) ptr).getTarget()));
+    static final Type<Names.Service> SRV = new Type<>(org.xbill.DNS.Type.SRV, srv -> service((SRVRecord) srv));
 
     /** A datagram of this size needs no fragments. etcd announces the same. */
     static final int DATAGRAM_BYTES_MAX = 1232;
 
-    private static final int HEADER_BYTES = 12;
     private static final int NAME_BYTES_MAX = 255;
-    private static final int POINTER = 0xc0;
-    private static final int INTERNET = 1;
-    private static final int OPT = 41;
 
-    private static final int RESPONSE = 0x8000;
-    private static final int AUTHORITATIVE = 0x400;
-    private static final int TRUNCATED = 0x200;
-    private static final int RECURSION_DESIRED = 0x100;
-    private static final int RECURSION_AVAILABLE = 0x80;
-    private static final int CODE = 0xf;
-    private static final int NO_SUCH_NAME = 3;
-
-    private static final SecureRandom IDS = new SecureRandom();
-
-    private final int id = IDS.nextInt(1 << 16);
-    private final String name;
+    private final Message query;
     private final Type<T> type;
 
     /** @param name must be {@linkplain #isValid valid} */
     Question(String name, Type<T> type) {
-        this.name = name;
         this.type = type;
+        query = Message.newQuery(Record.newRecord(Name.fromConstantString(name), type.code(), DClass.IN));
+        query.addRecord(new OPTRecord(DATAGRAM_BYTES_MAX, 0, 0), Section.ADDITIONAL);
     }
 
     /** Whether the name is absolute, and fits into a query. */
@@ -58,41 +51,28 @@ final class Question<T> {
         return name.length() < NAME_BYTES_MAX && name.matches("([\\w-]{1,63}\\.)+");
     }
 
+    /** The name of the PTR records of an address. */
+    static String reversed(InetAddress address) {
+        return ReverseMap.fromAddress(address).toString();
+    }
+
     byte[] query() {
-        ByteBuffer out = ByteBuffer.allocate(DATAGRAM_BYTES_MAX);
-        // The counts stand for one question and one additional record.
-        putWords(out, id, RECURSION_DESIRED, 1, 0, 0, 1);
-        for (String label : name.split("\\.", -1)) {
-            out.put((byte) label.length()).put(label.getBytes(ISO_8859_1));
-        }
-        putWords(out, type.code(), INTERNET);
-        // The record of EDNS has no name, no flags and no options.
-        putWords(out.put((byte) 0), OPT, DATAGRAM_BYTES_MAX, 0, 0, 0);
-        return Arrays.copyOf(out.array(), out.position());
+        return query.toWire();
     }
 
-    private static void putWords(ByteBuffer out, int... words) {
-        for (int word : words) {
-            out.putChar((char) word);
-        }
-    }
-
-    boolean isAnsweredBy(byte[] message) {
+    /** Returns null if the bytes are malformed, or are not the response to this question. */
+    @Nullable
+    Message responseIn(byte[] bytes) {
         try {
-            ByteBuffer in = ByteBuffer.wrap(message);
-            return in.getChar() == id
-                    && (in.getChar() & RESPONSE) != 0
-                    && in.getChar() == 1
-                    && name(in.position(HEADER_BYTES)).equalsIgnoreCase(name)
-                    && in.getChar() == type.code()
-                    && in.getChar() == INTERNET;
-        } catch (BufferUnderflowException | IllegalArgumentException e) {
-            return false;
+            Message message = new Message(bytes);
+            Header header = message.getHeader();
+            boolean answers = header.getID() == query.getHeader().getID()
+                    && header.getFlag(Flags.QR)
+                    && query.getQuestion().equals(message.getQuestion());
+            return answers ? message : null;
+        } catch (IOException e) {
+            return null;
         }
-    }
-
-    static boolean isTruncated(byte[] response) {
-        return (ByteBuffer.wrap(response).getChar(2) & TRUNCATED) != 0;
     }
 
     /**
@@ -100,61 +80,31 @@ final class Question<T> {
      *
      * @throws ProtocolException if another server should be asked
      */
-    List<T> records(byte[] response) throws ProtocolException {
-        if (!isAnsweredBy(response)) {
-            throw new ProtocolException("the response belongs to another query");
+    List<T> records(@Nullable Message response) throws ProtocolException {
+        if (response == null) {
+            throw new ProtocolException("the response is malformed, or belongs to another query");
         }
-        ByteBuffer in = ByteBuffer.wrap(response);
-        int flags = in.getChar(2);
-        int count = in.getChar(6);
-        if ((flags & CODE) == NO_SUCH_NAME) {
+        if (response.getRcode() == Rcode.NXDOMAIN) {
             return List.of();
         }
-        if ((flags & CODE) != 0 || (count == 0 && (flags & (AUTHORITATIVE | RECURSION_AVAILABLE)) == 0)) {
+        List<Record> answers = response.getSection(Section.ANSWER);
+        Header header = response.getHeader();
+        boolean isReferral = answers.isEmpty() && !header.getFlag(Flags.AA) && !header.getFlag(Flags.RA);
+        if (response.getRcode() != Rcode.NOERROR || isReferral) {
             throw new ProtocolException("the server fails, refuses, or refers to others");
         }
-        try {
-            name(in.position(HEADER_BYTES));
-            skip(in, 4); // The question's type and class follow its name.
-            List<T> found = new ArrayList<>();
-            for (int i = 0; i < count; i++) {
-                name(in);
-                int code = in.getChar();
-                skip(in, 6); // The class and the time to live are not needed.
-                int length = in.getChar();
-                if (code == type.code()) {
-                    found.add(type.reader().apply(in.duplicate()));
-                }
-                skip(in, length);
-            }
-            return found;
-        } catch (BufferUnderflowException | IllegalArgumentException e) {
-            throw (ProtocolException) new ProtocolException("the response is malformed").initCause(e);
-        }
+        return answers.stream()
+                .filter(answer -> answer.getType() == type.code())
+                .map(type.reader())
+                .toList();
     }
 
-    private static void skip(ByteBuffer in, int bytes) {
-        in.position(in.position() + bytes);
+    private static Names.Service service(SRVRecord srv) {
+        return new Names.Service(srv.getPriority(), srv.getWeight(), srv.getPort(), text(srv.getTarget()));
     }
 
-    /** Reads a name, which may continue elsewhere in the message. The steps are bounded, because pointers can loop. */
-    private static String name(ByteBuffer message) {
-        ByteBuffer in = message;
-        StringBuilder text = new StringBuilder();
-        for (int step = 0; step < NAME_BYTES_MAX && text.length() < NAME_BYTES_MAX; step++) {
-            int length = Byte.toUnsignedInt(in.get());
-            if (length == 0) {
-                return text.isEmpty() ? "." : text.toString();
-            }
-            if (length >= POINTER) {
-                in = message.duplicate().position(((length - POINTER) << 8) | Byte.toUnsignedInt(in.get()));
-            } else {
-                byte[] label = new byte[length];
-                in.get(label);
-                // A dot within a label must not pass for the border of a domain.
-                text.append(new String(label, ISO_8859_1).replace(".", "\\046")).append('.');
-            }
-        }
-        throw new IllegalArgumentException("the name does not end");
+    /** A dot within a label must not pass for the border of a domain. */
+    private static String text(Name name) {
+        return name.toString().replace("\\.", "\\046");
     }
 }

@@ -2,7 +2,6 @@ package dev.cairn.dns;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
@@ -112,7 +111,7 @@ public final class SystemNames implements Names {
             }
         }
         try {
-            for (String name : NameRecords.find(settings.get(), reversed(address) + ".", Question.PTR)) {
+            for (String name : NameRecords.find(settings.get(), Question.reversed(address), Question.PTR)) {
                 names.add(withoutDot(name));
             }
         } catch (UnknownNameException e) {
@@ -153,22 +152,6 @@ public final class SystemNames implements Names {
         } catch (UnknownHostException e) {
             return false;
         }
-    }
-
-    /** The DNS name of the PTR records of an address. */
-    static String reversed(InetAddress address) {
-        byte[] bytes = address.getAddress();
-        StringBuilder name = new StringBuilder();
-        for (int i = bytes.length - 1; i >= 0; i--) {
-            if (address instanceof Inet4Address) {
-                name.append(bytes[i] & 0xff).append('.');
-            } else {
-                name.append(Character.forDigit(bytes[i] & 0xf, 16)).append('.');
-                name.append(Character.forDigit(bytes[i] >> 4 & 0xf, 16)).append('.');
-            }
-        }
-        return name.append(address instanceof Inet4Address ? "in-addr.arpa" : "ip6.arpa")
-                .toString();
     }
 
     @Override

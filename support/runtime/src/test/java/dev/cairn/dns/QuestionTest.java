@@ -28,15 +28,16 @@ class QuestionTest {
 
     @Test
     void shouldReadCompressedNamesBehindAnAlias() throws ProtocolException {
-        assertThat(question.records(response(HEAD + ALIAS + RECORD))).containsExactly("d.c.b.");
+        assertThat(question.records(question.responseIn(response(HEAD + ALIAS + RECORD))))
+                .containsExactly("d.c.b.");
     }
 
     @Test
     void shouldNotTakeOtherMessagesForTheResponse() {
-        byte[] otherId = response(HEAD);
+        byte[] otherId = response(HEAD + ALIAS + RECORD);
         otherId[0]++;
-        assertThat(List.of(otherId, question.query(), response(HEAD.replace("0162", "0163"))))
-                .noneMatch(question::isAnsweredBy);
+        assertThat(List.of(otherId, question.query(), response(HEAD.replace("0162", "0163") + ALIAS + RECORD)))
+                .allMatch(message -> question.responseIn(message) == null);
     }
 
     @Test
@@ -49,7 +50,8 @@ class QuestionTest {
             bad.add(Arrays.copyOf(whole, length));
         }
         for (byte[] each : bad) {
-            assertThatThrownBy(() -> question.records(each)).isInstanceOf(ProtocolException.class);
+            assertThatThrownBy(() -> question.records(question.responseIn(each)))
+                    .isInstanceOf(ProtocolException.class);
         }
     }
 }

@@ -166,8 +166,8 @@ class SystemNamesTest {
 
     @Test
     void shouldBuildTheNamesOfPtrRecords() throws Exception {
-        assertThat(SystemNames.reversed(InetAddress.getByName("1.2.3.4"))).isEqualTo("4.3.2.1.in-addr.arpa");
-        assertThat(SystemNames.reversed(InetAddress.getByName("2001:db8::1f")))
-                .isEqualTo("f.1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa");
+        assertThat(Question.reversed(InetAddress.getByName("1.2.3.4"))).isEqualTo("4.3.2.1.in-addr.arpa.");
+        assertThat(Question.reversed(InetAddress.getByName("2001:db8::1f")))
+                .isEqualTo("f.1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa.");
     }
 }

@@ -23,7 +23,7 @@ public enum FindingKind {
             Runbook.REPLACE_A_MEMBER,
             "Clients get different data from them. Take the wrong endpoints from the clients, save what was written"
                     + " there, and add those members to the right cluster with empty directories."),
-    OTHER_BOOTSTRAP(
+    OTHER_FOUNDING(
             "Critical: a member ignores a peer that is of another bootstrap, or knows it by another data directory.",
             Runbook.LOST_QUORUM,
             "Delete no directory: the refused member may have the only copy of the data. Stop all members, and compare"

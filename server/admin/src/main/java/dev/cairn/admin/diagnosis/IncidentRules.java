@@ -48,10 +48,10 @@ final class IncidentRules {
             case PEER_DIRECTORY_DIFFERS -> warning(1, FindingKind.FOREIGN_PEER, "A peer with other data calls %s");
             case OWN_DIRECTORY_DIFFERS ->
                 critical(
-                        FindingKind.OTHER_BOOTSTRAP,
+                        FindingKind.OTHER_FOUNDING,
                         "A peer knows %s by another data directory, so one of them has lost its data");
-            case PEER_OF_OTHER_BOOTSTRAP ->
-                critical(FindingKind.OTHER_BOOTSTRAP, "A peer of %s has the data of another bootstrap of this cluster");
+            case PEER_OF_OTHER_FOUNDING ->
+                critical(FindingKind.OTHER_FOUNDING, "A peer of %s has the data of another bootstrap of this cluster");
             case SOFT_QUOTA_EXCEEDED -> warning(1, FindingKind.LOW_SPACE, "A prefix on %s is above its quota");
         };
     }

@@ -870,7 +870,7 @@ class DoctorTest {
         assertThat(kinds()).isEmpty();
         vitals(1)
                 .addIncidentsBuilder()
-                .setText(Incident.PEER_OF_OTHER_BOOTSTRAP.name())
+                .setText(Incident.PEER_OF_OTHER_FOUNDING.name())
                 .setCount(1);
         assertThat(only("other-founding", Severity.CRITICAL)).contains("Delete no directory");
     }

@@ -47,7 +47,7 @@ public final class QuotaFence {
         }
     }
 
-    boolean runsEtcd(long member) {
+    private boolean runsEtcd(long member) {
         return etcdByMember.getOrDefault(member, false);
     }
 

@@ -207,7 +207,7 @@ public final class DirectoryGuard implements Duty {
     private static void report(Verdict verdict, DirectoryIds theirs) {
         Incident incident = switch (verdict) {
             case ADMITTED, IGNORED -> null;
-            case OTHER_BOOTSTRAP -> Incident.PEER_OF_OTHER_BOOTSTRAP;
+            case OTHER_BOOTSTRAP -> Incident.PEER_OF_OTHER_FOUNDING;
             case OWN_ID_DIFFERS -> Incident.OWN_DIRECTORY_DIFFERS;
             case PEER_ID_DIFFERS -> Incident.PEER_DIRECTORY_DIFFERS;
         };

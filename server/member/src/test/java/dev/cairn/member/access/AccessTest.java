@@ -157,7 +157,7 @@ class AccessTest {
     void shouldWaitForEntryThatCreatesTheToken() {
         status.appliedIndex = 5;
         String letters = tokens.draw();
-        identify(access, letters + ".7", null);
+        identify(access, letters + ".6", null);
         assertThat(outcomes).isEmpty();
         reads.remove().fail(EtcdError.LEADER_CHANGED);
         runEventLoop();
@@ -172,7 +172,7 @@ class AccessTest {
     @Test
     void shouldRejectTokenThatItsEntryDidNotCreate() {
         status.appliedIndex = 5;
-        identify(access, "abcdefghijklmnop.7", null);
+        identify(access, "abcdefghijklmnop.6", null);
         catchUp(7);
         runEventLoop();
         assertThat(outcomes).containsExactly(EtcdError.INVALID_AUTH_TOKEN);

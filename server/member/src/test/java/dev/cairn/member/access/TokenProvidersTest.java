@@ -137,7 +137,10 @@ class TokenProvidersTest {
         assertSigns(open("jwt,sign-method=ES384,priv-key=" + sec1), open("jwt,sign-method=ES384,pub-key=" + ecPublic));
     }
 
-    /** A key file as written by "openssl ecparam -genkey", then saved as UTF-16 with CRLF by a Windows editor. */
+    /**
+     * A key file as written by "openssl ecparam -genkey", then saved with a byte order mark and CRLF by a Windows
+     * editor.
+     */
     @Test
     void shouldReadKeyAfterItsParameters() throws Exception {
         KeyPair keys = KeyFiles.ec("secp256r1");
@@ -147,7 +150,7 @@ class TokenProvidersTest {
         Path saved = Files.writeString(
                 directory.resolve("saved"),
                 "\ufeff" + (parameters + key).replace("\n", "\r\n"),
-                StandardCharsets.UTF_16LE);
+                StandardCharsets.UTF_8);
         Path publicKey = file("public", keys.getPublic().getEncoded());
         assertSigns(
                 open("jwt,sign-method=ES256,priv-key=" + saved), open("jwt,sign-method=ES256,pub-key=" + publicKey));

@@ -14,8 +14,6 @@ import java.util.List;
  * @param usage the description in the help text
  */
 public record Flag(String name, Kind kind, String standard, String usage) {
-    private static final long UINT32_MAX = 0xffff_ffffL;
-
     /** The type of a value, with its name in the help text. */
     public enum Kind {
         BOOL(""),
@@ -69,46 +67,25 @@ public record Flag(String name, Kind kind, String standard, String usage) {
         };
     }
 
-    /** Validates a value; the message of the exception is the reason alone. */
-    void check(String text) throws ConfigException {
-        switch (kind) {
-            case BOOL -> {
-                try {
-                    GoSyntax.bool(text);
-                } catch (ConfigException e) {
-                    throw new ConfigException("strconv.ParseBool: parsing " + GoText.quote(text) + ": invalid syntax");
-                }
-            }
-            case DURATION -> GoSyntax.duration(text);
-            case INT -> number("strconv.ParseInt", text);
-            case UINT -> number("strconv.ParseUint", text);
-            case UINT32 -> {
-                if (number("strconv.ParseUint", text) > UINT32_MAX) {
-                    throw new ConfigException(
-                            "strconv.ParseUint: parsing " + GoText.quote(text) + ": value out of range");
-                }
-            }
-            case STRING, STRINGS -> {
-                // Any text is valid.
-            }
-        }
-    }
-
-    /** Parses a number of this kind. The error message names the same Go function as etcd's. */
-    private long number(String function, String text) throws ConfigException {
+    /** Parses a value. The message of the exception is the reason alone, and names the same Go function as etcd's. */
+    Object parse(String text) throws ConfigException {
         try {
-            return kind == Kind.INT ? GoSyntax.signed(text) : GoSyntax.unsigned(text);
+            return switch (kind) {
+                case BOOL -> GoSyntax.bool(text);
+                case STRING -> text;
+                case STRINGS -> split(text);
+                case DURATION -> GoSyntax.duration(text);
+                case INT -> GoSyntax.signed(text);
+                case UINT -> GoSyntax.unsigned(text);
+                case UINT32 -> GoSyntax.unsigned32(text);
+            };
         } catch (ConfigException e) {
-            String reason = GoSyntax.RANGE.equals(e.getMessage()) ? "value out of range" : "invalid syntax";
-            throw new ConfigException(function + ": parsing " + GoText.quote(text) + ": " + reason);
-        }
-    }
-
-    long numberOf(String text) {
-        try {
-            return number("strconv", text);
-        } catch (ConfigException e) {
-            throw new IllegalStateException("unvalidated flag value: " + text, e);
+            throw switch (kind) {
+                case BOOL -> GoSyntax.strconvError("ParseBool", text, e);
+                case INT -> GoSyntax.strconvError("ParseInt", text, e);
+                case UINT, UINT32 -> GoSyntax.strconvError("ParseUint", text, e);
+                case STRING, STRINGS, DURATION -> e;
+            };
         }
     }
 

@@ -1,79 +1,58 @@
 package dev.cairn.proxy.flags;
 
 import dev.cairn.config.ConfigException;
-import dev.cairn.config.GoSyntax;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** The values of a command's flags, given or default. Filled by {@link StartCommand}, immutable afterwards. */
 public final class FlagValues {
-    private final Map<String, Flag> flags;
-    private final Map<String, List<String>> given = new HashMap<>();
+    private final Map<String, Object> values = new HashMap<>();
+    private final Set<String> given = new HashSet<>();
 
-    FlagValues(Map<String, Flag> flags) {
-        this.flags = flags;
+    FlagValues(Collection<Flag> flags) throws ConfigException {
+        for (Flag flag : flags) {
+            values.put(flag.name(), flag.parse(flag.standard()));
+        }
     }
 
-    /** Adds a value: lists are extended, for all other kinds it replaces the previous value. */
+    /** Sets a value. A list that is given again is extended. */
     void put(Flag flag, String text) throws ConfigException {
-        flag.check(text);
-        List<String> values = given.computeIfAbsent(flag.name(), name -> new ArrayList<>());
-        if (flag.kind() != Flag.Kind.STRINGS) {
-            values.clear();
+        Object value = flag.parse(text);
+        if (!given.add(flag.name()) && value instanceof List<?> more) {
+            value = Stream.concat(texts(flag.name()).stream(), more.stream()).toList();
         }
-        values.add(text);
+        values.put(flag.name(), value);
     }
 
-    private Flag flag(String name, Flag.Kind kind) {
-        Flag flag = flags.get(name);
-        if (flag == null || (flag.kind() != kind && kind != Flag.Kind.INT)) {
-            throw new IllegalArgumentException("unknown flag, or flag of another type: " + name);
-        }
-        return flag;
-    }
-
-    private String last(Flag flag) {
-        List<String> values = given.get(flag.name());
-        return values == null ? flag.standard() : values.get(values.size() - 1);
+    private Object get(String name) {
+        return Objects.requireNonNull(values.get(name), name);
     }
 
     public String text(String name) {
-        return last(flag(name, Flag.Kind.STRING));
+        return (String) get(name);
     }
 
     public boolean bool(String name) {
-        try {
-            return GoSyntax.bool(last(flag(name, Flag.Kind.BOOL)));
-        } catch (ConfigException e) {
-            throw new IllegalStateException("unvalidated value of flag " + name, e);
-        }
+        return (Boolean) get(name);
     }
 
     public Duration duration(String name) {
-        try {
-            return GoSyntax.duration(last(flag(name, Flag.Kind.DURATION)));
-        } catch (ConfigException e) {
-            throw new IllegalStateException("unvalidated value of flag " + name, e);
-        }
+        return (Duration) get(name);
     }
 
     /** A number of any kind. */
     public long number(String name) {
-        Flag flag = flag(name, Flag.Kind.INT);
-        return flag.numberOf(last(flag));
+        return (Long) get(name);
     }
 
     public List<String> texts(String name) {
-        Flag flag = flag(name, Flag.Kind.STRINGS);
-        @Nullable List<String> values = given.get(name);
-        List<String> all = new ArrayList<>();
-        for (String value : values == null ? List.of(flag.standard()) : values) {
-            all.addAll(Flag.split(value));
-        }
-        return List.copyOf(all);
+        return ((List<?>) get(name)).stream().map(String.class::cast).toList();
     }
 }

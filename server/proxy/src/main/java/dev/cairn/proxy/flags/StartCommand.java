@@ -61,9 +61,10 @@ public final class StartCommand {
         if (start) {
             rest.remove(word);
         }
-        FlagValues values = new FlagValues(start ? flags : Map.of());
+        FlagValues values;
         boolean help;
         try {
+            values = new FlagValues(flags.values());
             help = readFlags(rest, start ? flags : Map.of(), values);
         } catch (ConfigException e) {
             String error = e.getMessage();

@@ -70,10 +70,6 @@ final class ProxyNames {
 
     /** The host name of this machine. */
     static String host() {
-        String configured = System.getenv("HOSTNAME");
-        if (configured != null && !configured.isEmpty()) {
-            return configured;
-        }
         return MachineName.ofKernel().orElseGet(ProxyNames::lookUpHost);
     }
 

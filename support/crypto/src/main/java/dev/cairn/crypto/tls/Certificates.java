@@ -49,7 +49,8 @@ public final class Certificates {
     /** Only the certificates that Go can parse are trusted, and there must be one. */
     public static Authorities authorities(TlsFile bundle) throws TlsException {
         List<ParsedCertificate> trusted = new ArrayList<>();
-        List<PemBlock> blocks = withoutInset(bundle);
+        List<PemBlock> blocks =
+                bundle.blocks().stream().filter(PemBlock::isCertificate).toList();
         for (X509Certificate certificate : chain(bundle, blocks)) {
             try {
                 trusted.add(ParsedCertificate.of(certificate));
@@ -59,23 +60,6 @@ public final class Certificates {
         }
         // Without any, the strict reading fails with the line and the reason.
         return Authorities.of(trusted.isEmpty() ? in(bundle, blocks, ParsedCertificate::new) : trusted);
-    }
-
-    /**
-     * etcd does not trust an indented or quoted certificate, and an operator may have retired one like that. Only a
-     * bundle without a plain certificate, which etcd cannot use, shows that its form is an accident.
-     */
-    private static List<PemBlock> withoutInset(TlsFile bundle) throws TlsException {
-        List<PemBlock> all =
-                bundle.blocks().stream().filter(PemBlock::isCertificate).toList();
-        if (all.stream().allMatch(PemBlock::inset)) {
-            return all;
-        }
-        all.stream()
-                .filter(PemBlock::inset)
-                .forEach(block -> TlsLog.skippedBlock(
-                        bundle.source(), "line " + block.line() + ": the certificate is indented or quoted"));
-        return all.stream().filter(block -> !block.inset()).toList();
     }
 
     private static <C> List<C> in(TlsFile file, List<PemBlock> blocks, Parser<C> parser) throws TlsException {

@@ -61,10 +61,11 @@ public record TlsFile(TlsPath source, byte[] content) {
                     + " -in FILE -out FILE.pem\"");
         }
         if (source.isOfApplication()) {
-            return bad(reason + ": it has no line \"-----BEGIN " + wanted.toUpperCase(Locale.ROOT) + "-----\"");
+            return bad(
+                    reason + ": it has no line \"-----BEGIN " + wanted.toUpperCase(Locale.ROOT) + "-----\" in ASCII");
         }
         String types = blocks().stream().map(PemBlock::type).distinct().collect(Collectors.joining(", "));
-        return bad(types.isEmpty() ? reason + ": no line begins with -----BEGIN" : reason + ", only " + types);
+        return bad(types.isEmpty() ? reason + ": no line begins with -----BEGIN in ASCII" : reason + ", only " + types);
     }
 
     /** Returns an error that names this file and the reason. */

@@ -59,15 +59,14 @@ class ApplicationTlsTest {
     }
 
     @Test
-    void shouldTrustAnIndentedOrQuotedAuthorityOnlyIfNoneIsPlain() throws Exception {
+    void shouldNotTrustAnIndentedOrQuotedAuthority() throws Exception {
         Authority retired = new Authority("retired");
         for (String inset : List.of(retired.pem().indent(2), '"' + retired.pem().strip() + "\"\n")) {
             assertThatThrownBy(() -> check(inset + authority.pem(), retired)).isInstanceOf(CertificateException.class);
             check(inset + authority.pem(), authority);
-            check(inset + authority.pem().indent(4), retired);
+            assertThatThrownBy(() -> check(inset, retired)).hasMessageContaining("line 1: the CERTIFICATE is indented");
         }
         check("\ufeff" + retired.pem() + authority.pem(), retired);
-        check((authority.pem() + retired.pem()).replace('\n', ' '), retired);
     }
 
     private void check(String bundle, Authority issuer) throws Exception {
