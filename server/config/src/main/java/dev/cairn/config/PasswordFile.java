@@ -37,7 +37,7 @@ public final class PasswordFile {
         } catch (IOException e) {
             throw unusable(file, "cannot be read: " + GoErrors.text(e));
         }
-        List<String> lines = text.lines().filter(line -> !line.isEmpty()).toList();
+        List<String> lines = text.lines().filter(line -> !line.isBlank()).toList();
         if (lines.size() != 1) {
             throw unusable(file, lines.isEmpty() ? "is empty" : "has several lines; keep only the password");
         }

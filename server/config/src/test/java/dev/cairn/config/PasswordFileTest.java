@@ -20,7 +20,7 @@ class PasswordFileTest {
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {" pä'ss ", " pä'ss \n", " pä'ss \r\n\r\n", " pä'ss \r"})
+    @ValueSource(strings = {" pä'ss ", " pä'ss \n", " pä'ss \r\n\r\n", " pä'ss \r", " pä'ss \n  \n"})
     void shouldDropOnlyWhatEditorsAdd(String text) throws IOException {
         assertThat(PasswordFile.read(Files.writeString(directory.resolve("file"), text)))
                 .isEqualTo(" pä'ss ");

@@ -116,8 +116,9 @@ public record PemBlock(String type, byte[] content, int line, boolean isEncrypte
                 type.startsWith("ENCRYPTED") || text.contains("Proc-Type: 4,ENCRYPTED"));
     }
 
+    /** The text with line feeds as its line ends. */
     private static String text(byte[] file) {
-        return new String(file, StandardCharsets.UTF_8);
+        return new String(file, StandardCharsets.UTF_8).replaceAll("\r\n?", "\n");
     }
 
     /** Whether the label is that of a certificate. openssl may have appended trust settings to the content. */

@@ -21,6 +21,7 @@ class PemBlockTest {
         texts.put("clean", clean);
         texts.put("no line end at the end", clean.strip());
         texts.put("Windows", clean.replace("\n", "\r\n"));
+        texts.put("old Mac", clean.replace("\n", "\r"));
         texts.put("blank lines", clean.replace("\n", "\n\n"));
         texts.put("blanks at the ends of lines", clean.replace("\n", " \t\n"));
         texts.put("long lines", clean.replace("AAEC\n", "AAEC"));
