@@ -26,11 +26,11 @@ public enum HistoryHolder {
     /** A scheduled full backup, or the archive of revisions, which lags by less than 3 s while it works. */
     BACKUP(ofHours(1), 25, ofSeconds(3), ofSeconds(3)),
 
-    /** A snapshot for a member or a client. As in etcd, it is not given up for room. */
-    SNAPSHOT(ofHours(1), null, null, null);
+    /** A snapshot for a member or a client. It is given up last, because it is the most work to repeat. */
+    SNAPSHOT(ofHours(1), 75, ofMinutes(1), null);
 
     private final Duration age;
-    private final @Nullable Integer roomPercent;
+    private final int roomPercent;
     private final @Nullable Duration waitIfFull;
     private final @Nullable Duration waitIfAwaited;
 
@@ -42,11 +42,7 @@ public enum HistoryHolder {
      * @param waitIfFull the length of the wait, if writes are refused for lack of space
      * @param waitIfAwaited the length of the wait, if a caller waits for the end of the compaction
      */
-    HistoryHolder(
-            Duration age,
-            @Nullable Integer roomPercent,
-            @Nullable Duration waitIfFull,
-            @Nullable Duration waitIfAwaited) {
+    HistoryHolder(Duration age, int roomPercent, @Nullable Duration waitIfFull, @Nullable Duration waitIfAwaited) {
         this.age = age;
         this.roomPercent = roomPercent;
         this.waitIfFull = waitIfFull;
@@ -58,7 +54,7 @@ public enum HistoryHolder {
     }
 
     public boolean takesTooMuchRoom(double usedPercent) {
-        return roomPercent != null && usedPercent > roomPercent;
+        return usedPercent > roomPercent;
     }
 
     public boolean delaysTooLong(long waitNanos, boolean full, boolean awaited) {

@@ -49,6 +49,6 @@ public interface StoreMeter {
     /** A defragmentation has started or ended. */
     default void onDefragmenting(boolean underWay) {}
 
-    /** The backend was defragmented. */
-    default void onDefragment(long durationNanos) {}
+    /** The backend was defragmented. During the blocking part, the overlay was full. */
+    default void onDefragment(long durationNanos, long blockingNanos) {}
 }

@@ -191,6 +191,7 @@ final class PeerConnector {
                 });
         if (!url.unixSocket()) {
             bootstrap.option(ChannelOption.TCP_NODELAY, true).option(ChannelOption.SO_KEEPALIVE, true);
+            bootstrap.option(ChannelOption.SO_REUSEADDR, true);
         }
         connect(bootstrap, addresses.iterator(), null, connected);
     }
@@ -203,7 +204,7 @@ final class PeerConnector {
             Promise<Channel> connected) {
         ChannelFuture attempt = bootstrap.connect(addresses.next());
         attempt.addListener((ChannelFutureListener) done -> {
-            Throwable failure = done.cause();
+            Throwable failure = LocalPorts.failureOf(done);
             if (failure == null) {
                 connected.setSuccess(done.channel());
                 return;

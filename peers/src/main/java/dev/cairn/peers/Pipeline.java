@@ -43,6 +43,9 @@ final class Pipeline {
     private final List<PeerHttpConnection> connections = new ArrayList<>(CONNECTIONS);
     private boolean stopped;
 
+    /** Whether the last response said that the peer belongs to another cluster. */
+    private boolean inOtherCluster;
+
     /** Messages delivered since the last failure. */
     private long delivered;
 
@@ -117,6 +120,7 @@ final class Pipeline {
                 link.host().removedFromCluster(link.peer());
             }
             String failure = PostOutcome.failure(result);
+            reportClusterMismatch(result);
             if (failure != null) {
                 failed(message, url, failure);
             } else {
@@ -132,6 +136,25 @@ final class Pipeline {
                 flush();
             }
         });
+    }
+
+    /** Programs that run etcd as a child match this line. It is logged once for each series of such responses. */
+    private void reportClusterMismatch(PeerHttpConnection.Result result) {
+        if (result instanceof PeerHttpConnection.Result.Response response) {
+            boolean mismatch = PeerHeaders.CLUSTER_ID_MISMATCH.equals(PostOutcome.failure(result));
+            if (mismatch && !inOtherCluster) {
+                LOG.atError()
+                        .setMessage("request sent was ignored due to cluster ID mismatch")
+                        .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
+                        .addKeyValue(
+                                "remote-peer-cluster-id", response.headers().get(PeerHeaders.CLUSTER_ID, ""))
+                        .addKeyValue(
+                                "local-member-cluster-id",
+                                Long.toHexString(link.config().clusterId()))
+                        .log();
+            }
+            inOtherCluster = mismatch;
+        }
     }
 
     private void failed(Message message, PeerUrl url, String reason) {

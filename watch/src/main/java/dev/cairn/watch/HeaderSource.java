@@ -9,4 +9,7 @@ public interface HeaderSource {
     long memberId();
 
     long raftTerm();
+
+    /** 0 if the member knows no leader. */
+    long leaderId();
 }

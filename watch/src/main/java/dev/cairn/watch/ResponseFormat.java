@@ -14,7 +14,7 @@ import java.util.List;
  * are already encoded, and must not be parsed again for each watcher. Thread-safe.
  *
  * <pre>
- *   1 header { 1 cluster_id  2 member_id  3 revision  4 raft_term }
+ *   1 header { 1 cluster_id  2 member_id  3 revision  4 raft_term  5 leader_id }
  *   2 watch_id   3 created   4 canceled   5 compact_revision   6 cancel_reason   7 fragment
  *  11 events ...
  * </pre>
@@ -90,10 +90,12 @@ final class ResponseFormat {
         long clusterId = headers.clusterId();
         long memberId = headers.memberId();
         long raftTerm = headers.raftTerm();
+        long leaderId = headers.leaderId();
         int headerSize = unsignedSize(ResponseHeader.CLUSTER_ID_FIELD_NUMBER, clusterId)
                 + unsignedSize(ResponseHeader.MEMBER_ID_FIELD_NUMBER, memberId)
                 + unsignedSize(ResponseHeader.REVISION_FIELD_NUMBER, revision)
-                + unsignedSize(ResponseHeader.RAFT_TERM_FIELD_NUMBER, raftTerm);
+                + unsignedSize(ResponseHeader.RAFT_TERM_FIELD_NUMBER, raftTerm)
+                + unsignedSize(ResponseHeader.LEADER_ID_FIELD_NUMBER, leaderId);
         int size = CodedOutputStream.computeTagSize(WatchResponse.HEADER_FIELD_NUMBER)
                 + CodedOutputStream.computeUInt32SizeNoTag(headerSize)
                 + headerSize
@@ -114,6 +116,7 @@ final class ResponseFormat {
             writeUnsigned(out, ResponseHeader.MEMBER_ID_FIELD_NUMBER, memberId);
             writeUnsigned(out, ResponseHeader.REVISION_FIELD_NUMBER, revision);
             writeUnsigned(out, ResponseHeader.RAFT_TERM_FIELD_NUMBER, raftTerm);
+            writeUnsigned(out, ResponseHeader.LEADER_ID_FIELD_NUMBER, leaderId);
             writeUnsigned(out, WatchResponse.WATCH_ID_FIELD_NUMBER, watchId);
             writeFlag(out, WatchResponse.CREATED_FIELD_NUMBER, created);
             writeFlag(out, WatchResponse.CANCELED_FIELD_NUMBER, canceled);

@@ -20,4 +20,9 @@ final class FixedHeaders implements HeaderSource {
     public long raftTerm() {
         return RAFT_TERM;
     }
+
+    @Override
+    public long leaderId() {
+        return 0;
+    }
 }

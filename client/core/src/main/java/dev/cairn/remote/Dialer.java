@@ -7,6 +7,7 @@ import dev.cairn.dns.UnknownNameException;
 import dev.cairn.threads.ThreadOwner;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -110,6 +111,8 @@ final class Dialer {
                 .overrideAuthority(authorityOf(named))
                 .eventLoopGroup(group)
                 .channelFactory(new SingleConnection(), InetSocketAddress.class)
+                // The local port must not keep a member on this machine from binding it after a restart.
+                .withOption(ChannelOption.SO_REUSEADDR, true)
                 .directExecutor()
                 .disableRetry()
                 .flowControlWindow(WINDOW_BYTES)

@@ -104,7 +104,7 @@ final class ForwardedRenewalsScenario {
                 proposer,
                 reads,
                 (request, refuse) -> true,
-                new ResponseHeaders(1, 1, () -> 1, () -> 1),
+                new ResponseHeaders(1, 1, () -> 1, () -> 1, () -> 1),
                 access,
                 () -> 1,
                 loop,

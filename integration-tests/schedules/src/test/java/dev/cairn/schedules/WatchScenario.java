@@ -169,4 +169,9 @@ final class WatchScenario implements HeaderSource {
     public long raftTerm() {
         return 1;
     }
+
+    @Override
+    public long leaderId() {
+        return 0;
+    }
 }

@@ -39,6 +39,7 @@ import dev.cairn.mvcc.view.StoreState;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -463,14 +464,17 @@ public final class StoreFlusher implements Flusher {
         long started = System.nanoTime();
         options.meter().onDefragmenting(true);
         try {
-            LongConsumer throttle = new DiskThrottle(state::current, this::overlayFills)
-                    .andThen(stepNanos -> writerSteps.incrementAndGet());
+            LongAdder blockingNanos = new LongAdder();
+            LongConsumer throttle = new DiskThrottle(state::current, this::overlayFills).andThen(stepNanos -> {
+                writerSteps.incrementAndGet();
+                blockingNanos.add(state.overlay().view().bytes() >= options.overlayBytesMax() ? stepNanos : 0);
+            });
             if (recompress && options.compresses()) {
                 recompress(throttle);
             }
             // Waits for the readers of the old file without the lock, so that a long one stops no flush.
             copyBackend(throttle).close();
-            options.meter().onDefragment(System.nanoTime() - started);
+            options.meter().onDefragment(System.nanoTime() - started, blockingNanos.sum());
         } finally {
             options.meter().onDefragmenting(false);
         }

@@ -53,7 +53,7 @@ public interface StoreExports {
      */
     StoreImage image();
 
-    /** Like {@link #image}, but {@link StoreSpace#dropReaders} ends it. */
+    /** Like {@link #image}, with the lower limits of a scheduled backup. */
     StoreImage imageForBackup();
 
     /**

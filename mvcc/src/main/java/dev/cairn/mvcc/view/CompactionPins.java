@@ -154,7 +154,7 @@ public final class CompactionPins {
     /** Breaks the pins of this kind that delay this compaction, and returns their number. */
     public int breakPinsOf(HistoryHolder holder, long compaction) {
         int broken = breakIf(pin -> pin.holder == holder && pin.rangeRevision < compaction && pin.needed <= compaction);
-        droppedClients.addAndGet(holder == HistoryHolder.BACKUP ? 0 : broken);
+        droppedClients.addAndGet(holder == HistoryHolder.BACKUP || holder == HistoryHolder.SNAPSHOT ? 0 : broken);
         if (broken > 0) {
             LOG.atWarn()
                     .setMessage("dropped slow readers, because they delay a compaction that is needed")

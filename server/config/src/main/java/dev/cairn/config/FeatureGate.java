@@ -16,6 +16,8 @@ public enum FeatureGate {
             false,
             "The leader records the remaining time of long leases unless this is set to false. If true, etcd members use those records too, and all of them need this gate."),
     LEASE_CHECKPOINT_PERSIST("LeaseCheckpointPersist", Stage.ALPHA, false, "No effect: LeaseCheckpoint implies it."),
+    NON_BLOCKING_DEFRAG(
+            "NonBlockingDefrag", Stage.BETA, true, "No effect: a member always serves while it defragments."),
     PRIORITY_REQUEST(
             "PriorityRequest",
             Stage.ALPHA,

@@ -17,6 +17,7 @@ import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.transport.net.EndpointResolver;
+import dev.cairn.transport.net.EventLoops;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -40,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options with which etcdctl reaches a cluster, and calls with them. Confined to the main thread. */
@@ -86,6 +88,7 @@ final class ClusterConnection {
     private final Duration defaultLimit;
     private final Map<String, EndpointResolver> resolvers = new HashMap<>();
     private String token = "";
+    private @Nullable EventLoops loops;
 
     ClusterConnection() {
         this(Duration.ofMinutes(5));
@@ -225,7 +228,8 @@ final class ClusterConnection {
 
     EtcdUrl url(String endpoint) throws ConfigException {
         String scheme = authorities.isEmpty() && certificate.isEmpty() && !trustsAll ? "http://" : "https://";
-        return EtcdUrl.parse((endpoint.contains("://") ? endpoint : scheme + endpoint).replaceFirst("/$", ""));
+        return EtcdUrl.parse(
+                (EndpointResolver.hasScheme(endpoint) ? endpoint : scheme + endpoint).replaceFirst("/$", ""));
     }
 
     boolean hasCertificate() {
@@ -261,16 +265,21 @@ final class ClusterConnection {
     /** The caller shuts the channel down. */
     ManagedChannel open(String endpoint) throws IOException, ConfigException {
         EtcdUrl url = url(endpoint);
-        if (url.unixSocket()) {
-            throw new IOException("Unix sockets are not supported: " + endpoint);
-        }
         EndpointResolver resolver = EndpointResolver.of(url.text());
         resolvers.put(endpoint, resolver);
-        NettyChannelBuilder builder = resolver.channel();
+        NettyChannelBuilder builder = url.unixSocket() ? resolver.channel(loops()) : resolver.channel();
         if (!url.tls()) {
             return builder.usePlaintext().build();
         }
         return builder.sslContext(tls().forRpc()).build();
+    }
+
+    /** They end with the process. */
+    private EventLoops loops() {
+        if (loops == null) {
+            loops = EventLoops.open();
+        }
+        return loops;
     }
 
     /** Asks for the anonymous diagnosis, which needs no quorum. A member has it at one of two places. */

@@ -44,6 +44,9 @@ record EarlyDiagnosisRequest(EtcdUrl url, @Nullable DialTls tls, Duration limit)
 
     /** Blocks. etcd and frozen members let the limit pass. */
     Diagnosis send() throws IOException, UnknownNameException {
+        if (url.unixSocket()) {
+            throw new IOException("a member that serves no clients yet cannot be asked at a Unix socket");
+        }
         Socket connection = new SystemNames().connect(url.host(), url.port(), limit);
         try (connection;
                 Socket socket = secured(connection)) {

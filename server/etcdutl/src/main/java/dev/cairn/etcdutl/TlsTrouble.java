@@ -56,9 +56,13 @@ enum TlsTrouble {
     }
 
     private static boolean speaksTls(EtcdUrl url) {
+        if (url.unixSocket()) {
+            return false;
+        }
         ManagedChannel channel;
         try {
-            channel = EndpointResolver.channelTo(url.text())
+            channel = EndpointResolver.of(url.text())
+                    .channel()
                     .sslContext(DialTls.ofSystem().forRpc())
                     .build();
         } catch (ConfigException e) {

@@ -335,6 +335,7 @@ public final class EtcdServer implements AutoCloseable {
     public void refuseWaiting() {
         replication.proposals().stop();
         replication.reads().refuse();
+        replication.control().refuse();
         lessor().stop();
     }
 

@@ -75,6 +75,7 @@ public final class Main {
         String[] arguments = ProcessName.adopt("etcd", commandLine);
         StartConfigurator.ownProcess();
         OutOfMemoryExit.install();
+        StopSignals.install();
         SystemNames.disableJvmCache();
         ProcessTls.claimServerProcess();
         if (arguments.length > 0 && !arguments[0].startsWith("-")) {
@@ -312,11 +313,6 @@ public final class Main {
         member.stop();
         loops.close();
         log.atInfo().log("closed etcd server");
-        if (ProcessHandle.current().pid() == 1) {
-            // As the first process of a container, exits with 0 after a requested stop, like etcd.
-            Logs.flush();
-            Runtime.getRuntime().halt(0);
-        }
     }
 
     /** Ends the process unless the stop is done in time. That is safe: the next start recovers as after a crash. */

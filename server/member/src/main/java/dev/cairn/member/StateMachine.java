@@ -74,6 +74,7 @@ public final class StateMachine {
                 state.identity().clusterId(),
                 replication.memberId(),
                 replication.status()::term,
+                replication.status()::leader,
                 store::currentRevision);
         watches = new WatchHub(
                 store,

@@ -138,7 +138,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> call) {
         leadership.moveTo(
                 request.getTargetID(),
-                Calls.<Long, MoveLeaderResponse>answering(call, leader -> MoveLeaderResponse.getDefaultInstance()));
+                Calls.<Long, MoveLeaderResponse>answering(
+                        call,
+                        leader -> MoveLeaderResponse.newBuilder()
+                                .setHeader(headers.current())
+                                .build()));
     }
 
     @Override
@@ -212,7 +216,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
     @Override
     public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> call) {
-        snapshots.start((ServerCallStreamObserver<SnapshotResponse>) call);
+        snapshots.start((ServerCallStreamObserver<SnapshotResponse>) call, headers::header);
     }
 
     @Override
@@ -222,7 +226,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 LOG.info("starting defragment");
                 defragmentation.run();
                 LOG.info("finished defragment");
-                Calls.answer(call, DefragmentResponse.getDefaultInstance());
+                Calls.answer(
+                        call,
+                        DefragmentResponse.newBuilder()
+                                .setHeader(headers.current())
+                                .build());
             } catch (RuntimeException e) {
                 ThreadOwner.report(Incident.DEFRAGMENTATION_FAILED, String.valueOf(e.getMessage()));
                 LOG.atWarn().setMessage("failed to defragment").setCause(e).log();

@@ -181,7 +181,7 @@ class DeferredResponseTest {
                     applied();
                 }
             }
-            try (WireMessage message = KvResponses.of(new ResponseHeaders(0, 0, () -> 0, () -> 0), response)) {
+            try (WireMessage message = KvResponses.of(new ResponseHeaders(0, 0, () -> 0, () -> 0, () -> 0), response)) {
                 if (!response.deferred().isEmpty()) {
                     stored++;
                     writeAndCompact();

@@ -98,7 +98,7 @@ class ServicesTest {
 
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final Cluster cluster = new Cluster(new MemberIdentity(9, SELF), store);
-    private final ResponseHeaders headers = new ResponseHeaders(9, SELF, () -> 3, store::currentRevision);
+    private final ResponseHeaders headers = new ResponseHeaders(9, SELF, () -> 3, () -> SELF, store::currentRevision);
     private final ReadGate reads = read -> read.complete(1L);
     private ReadGate quorum = reads;
     private BiConsumer<Long, Completion<Long>> forwarding = (lease, then) -> then.complete(LEADERS_TTL);

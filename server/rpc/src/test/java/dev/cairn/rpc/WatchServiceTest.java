@@ -54,7 +54,7 @@ class WatchServiceTest {
             store,
             WatchOptions.of(1, 1 << 20),
             memory,
-            new ResponseHeaders(9, 1, () -> 3, store::currentRevision),
+            new ResponseHeaders(9, 1, () -> 3, () -> 1, store::currentRevision),
             bound -> 0,
             () -> {});
     private final Metrics metrics = new Metrics();

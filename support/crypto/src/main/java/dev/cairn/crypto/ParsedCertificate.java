@@ -139,6 +139,11 @@ public final class ParsedCertificate extends X509Certificate {
         return key.suitsTls();
     }
 
+    /** kubeadm can issue such keys. */
+    public boolean hasMlDsaKey() {
+        return key.isMlDsa();
+    }
+
     SubjectKey key() {
         return key;
     }

@@ -26,6 +26,10 @@ final class SubjectKey {
     private static final String PSS = "1.2.840.113549.1.1.10";
     private static final String MGF1 = "1.2.840.113549.1.1.8";
 
+    /** ML-DSA-44, -65 and -87. */
+    private static final Set<String> ML_DSA =
+            Set.of("2.16.840.1.101.3.4.3.17", "2.16.840.1.101.3.4.3.18", "2.16.840.1.101.3.4.3.19");
+
     /** The runtime lacks this curve. It may sign certificates, but TLS has no use for it. */
     private static final String P224 = "1.3.132.0.33";
 
@@ -90,6 +94,10 @@ final class SubjectKey {
 
     boolean isTooLarge() {
         return rsaBits > RSA_BITS_MAX;
+    }
+
+    boolean isMlDsa() {
+        return ML_DSA.contains(algorithm);
     }
 
     /** Whether Go lets the holder of this key sign a handshake. */

@@ -204,7 +204,7 @@ public final class Views {
                 .anyMatch(url -> url.endsWith("://" + address));
         boolean isHidden = own.stream().allMatch(Addresses::isLocalOnly)
                 && !Addresses.isLocalOnly(address)
-                && !endpoint.startsWith("unix");
+                && !endpoint.matches("unixs?:.*");
         if (!isOfAnother && !isHidden) {
             return Optional.empty();
         }

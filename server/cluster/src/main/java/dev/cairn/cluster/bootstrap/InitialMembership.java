@@ -47,6 +47,8 @@ final class InitialMembership {
     private static final Duration SECOND_BOOTSTRAP_LIMIT = Duration.ofSeconds(4);
 
     private static final Duration JOINING_LIMIT = Duration.ofSeconds(10);
+    private static final long ROUND_MILLIS = 250;
+    private static final int ROUNDS_PER_WARNING = 120;
     private static final String OLDEST_CLUSTER = "3.0.0";
 
     /**
@@ -93,28 +95,55 @@ final class InitialMembership {
         }
         long clusterId =
                 MemberIdentity.clusterId(members.stream().map(Member::id).toList());
-        if (running != null && running.clusterId() != clusterId) {
-            refuseSecondCluster(running, urlsOfOthers(members));
-        }
+        awaitEndOfOtherCluster(running, clusterId, members);
         return new Membership(new MemberIdentity(clusterId, self.id()), members);
     }
 
     /**
-     * Refuses to bootstrap a cluster with a member that already serves another one. etcd would bootstrap it, and its
-     * new members would serve an empty store as soon as they are a quorum.
+     * Keeps this member from bootstrapping a cluster beside another one that a listed member serves. etcd would
+     * bootstrap it, and its new members would serve an empty store as soon as they are a quorum.
+     *
+     * <p>An operator may replace a cluster member by member, at the same addresses and with a new token. Such a member
+     * waits until the old cluster has no leader. Any other one is refused, because it may be meant to join: to it, a
+     * restart or an election in that cluster would look like its end.
      */
-    private static void refuseSecondCluster(PeerQueries.RemoteCluster running, List<String> listed)
-            throws StartException {
-        for (Member member : running.members()) {
-            if (member.published() && member.hasAnyOf(listed)) {
-                throw new StartException("refusing to bootstrap a second cluster: " + member.name() + " ("
-                        + String.join(",", member.peerUrls()) + ") of --initial-cluster is a member of cluster "
-                        + MemberIdentity.hex(running.clusterId())
-                        + ", which runs and was bootstrapped with other flags. To"
-                        + " join it, start with --auto-join, or run etcdctl member add and start with"
-                        + " --initial-cluster-state=existing. To replace it, stop its members first");
+    private void awaitEndOfOtherCluster(PeerQueries.@Nullable RemoteCluster first, long clusterId, List<Member> members)
+            throws StartException, InterruptedException {
+        List<String> listed = urlsOfOthers(members);
+        PeerQueries.RemoteCluster other = first;
+        for (int round = 0; other != null && other.clusterId() != clusterId; round++) {
+            Member serving = startedAt(other, listed);
+            if (serving == null) {
+                return;
             }
+            String reason = serving.name() + " (" + String.join(",", serving.peerUrls())
+                    + ") of --initial-cluster is a member of cluster " + MemberIdentity.hex(other.clusterId());
+            // The ID of an initial member depends on its URLs and the token.
+            boolean hasSameToken = other.members().stream()
+                    .anyMatch(old -> members.stream().anyMatch(member -> member.id() == old.id()));
+            if (hasSameToken || startedAt(other, self(members).peerUrls()) == null) {
+                throw new StartException("refusing to bootstrap a second cluster: " + reason
+                        + ", which runs and was bootstrapped with other flags. To join it, start with --auto-join, or"
+                        + " run etcdctl member add and start with --initial-cluster-state=existing. To replace it, stop"
+                        + " its members first");
+            }
+            if (!peers.mayHaveLeader(other.clusterId(), listed, BOOTSTRAP_LIMIT)) {
+                return;
+            }
+            if (round % ROUNDS_PER_WARNING == 0) {
+                LOG.warn("waiting to bootstrap a new cluster until the old one has lost its quorum: {}", reason);
+            }
+            Thread.sleep(ROUND_MILLIS);
+            other = running(members);
         }
+    }
+
+    /** A member of the cluster that has one of the peer URLs, and has run. */
+    private static @Nullable Member startedAt(PeerQueries.RemoteCluster cluster, List<String> urls) {
+        return cluster.members().stream()
+                .filter(member -> member.published() && member.hasAnyOf(urls))
+                .findFirst()
+                .orElse(null);
     }
 
     private boolean repairsEmptyDirectory() {
@@ -170,9 +199,7 @@ final class InitialMembership {
         } catch (IOException e) {
             throw new StartException("cannot fetch cluster info from peer urls: " + e.getMessage(), e);
         }
-        List<String> ownUrls = self(members).peerUrls();
-        if (repairsEmptyDirectory()
-                && existing.members().stream().anyMatch(member -> member.published() && member.hasAnyOf(ownUrls))) {
+        if (repairsEmptyDirectory() && startedAt(existing, self(members).peerUrls()) != null) {
             // Before the comparison with the flags, which are out of date if the cluster has grown since.
             throw new EmptiedDirectoryException(existing.members());
         }

@@ -3,7 +3,6 @@ package dev.cairn.cluster.discovery;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.DiscoverySettings;
-import dev.cairn.config.EtcdUrl;
 import dev.cairn.crypto.tls.TlsException;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
@@ -30,11 +29,9 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
-import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,21 +86,13 @@ final class DiscoveryService implements AutoCloseable {
             throw new DiscoveryFailure(GoErrors.text(e), e);
         }
         for (String endpoint : settings.endpoints()) {
-            EtcdUrl url;
             NettyChannelBuilder builder;
             try {
-                url = EndpointResolver.url(endpoint);
-                builder = EndpointResolver.channelTo(endpoint);
+                builder = EndpointResolver.of(endpoint).channel(loops);
             } catch (ConfigException e) {
                 throw new DiscoveryFailure(GoErrors.text(e), e);
             }
-            if (url.unixSocket()) {
-                builder.channelType(loops.unixClient(), DomainSocketAddress.class);
-            } else {
-                builder.channelType(loops.tcpClient(), InetSocketAddress.class);
-            }
-            builder.eventLoopGroup(loops.group())
-                    .directExecutor()
+            builder.directExecutor()
                     .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) Math.min(
                             Integer.MAX_VALUE,
                             Math.max(0, settings.dialTimeout().toMillis())))

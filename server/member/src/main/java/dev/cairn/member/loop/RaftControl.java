@@ -153,6 +153,9 @@ public final class RaftControl implements RaftGroup, ChangeListener {
      * @param leader the leader known to the core, or 0
      */
     int doWork(RaftNode raft, long leader, long appliedIndex) {
+        if (stopped) {
+            stop();
+        }
         return reportStatus(raft, appliedIndex) + transfer(raft, leader);
     }
 
@@ -231,7 +234,12 @@ public final class RaftControl implements RaftGroup, ChangeListener {
         }
     }
 
-    /** Fails all pending and all later requests. Called after the Raft loop has ended. */
+    /** Fails all later requests, and lets the Raft loop fail the pending ones in its next round. Any thread. */
+    public void refuse() {
+        stopped = true;
+    }
+
+    /** Fails all pending and all later requests. Called by the Raft loop, or after it has ended. */
     public void stop() {
         stopped = true;
         for (Change change : List.copyOf(changes.values())) {

@@ -14,6 +14,7 @@ import dev.cairn.raft.SoftState;
 import dev.cairn.raft.StepOutcome;
 import dev.cairn.raft.StorageException;
 import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
@@ -80,6 +81,9 @@ public final class RaftLoop implements Duty {
 
     /** The commit index at the last change of the configuration. Former members may have acknowledged up to it. */
     private long committedAtChange;
+
+    /** A leader whose removal this member has applied while it followed that leader; 0 for none. */
+    private long removedLeader;
 
     private long commitAtLastTick;
 
@@ -166,6 +170,10 @@ public final class RaftLoop implements Duty {
     public int doWork(long nowNanos) {
         int work =
                 takeAnswers() + takeMessages(nowNanos) + dropped.takeResults(raft::droppedEntriesRead) + tick(nowNanos);
+        if (followsRemovedLeader()) {
+            // In each round, because a heartbeat that was already queued makes it the leader again.
+            raft.reportStopped(removedLeader);
+        }
         work += propose(nowNanos) + read(nowNanos);
         work += parts.control().doWork(raft, softState.leader(), parts.apply().appliedIndex());
         while (raft.hasReady()) {
@@ -198,6 +206,7 @@ public final class RaftLoop implements Duty {
                         confState = raft.applyConfChange(change.asV2());
                         committedAtChange = raft.status().hardState().commit();
                         publishConfiguration();
+                        noteRemovalOfLeader(change);
                     }
                 }
                 respond(applied.batch());
@@ -213,6 +222,18 @@ public final class RaftLoop implements Duty {
             }
         }
         return work;
+    }
+
+    private void noteRemovalOfLeader(ConfChange change) {
+        long leader = raft.softState().leader();
+        if (change.type() == ConfChangeType.REMOVE_NODE && change.nodeId() == leader && leader != memberId) {
+            removedLeader = leader;
+        }
+    }
+
+    /** The connections to a removed member are closed, so whatever is forwarded to it would be lost. */
+    private boolean followsRemovedLeader() {
+        return removedLeader != 0 && removedLeader == raft.softState().leader();
     }
 
     /**
@@ -339,7 +360,7 @@ public final class RaftLoop implements Duty {
     private boolean mayPropose() {
         SoftState now = raft.softState();
         boolean published = now.leader() == softState.leader() && now.role() == softState.role();
-        return published && raft.acceptsProposals() && !isBehind();
+        return published && raft.acceptsProposals() && !isBehind() && !followsRemovedLeader();
     }
 
     private int proposeForwarded(long nowNanos) {

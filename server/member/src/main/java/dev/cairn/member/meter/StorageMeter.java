@@ -91,7 +91,8 @@ public final class StorageMeter implements StoreMeter, WalListener, SnapListener
     }
 
     @Override
-    public void onDefragment(long durationNanos) {
+    public void onDefragment(long durationNanos, long blockingNanos) {
+        metrics.disk.backendDefragBlockingDurationSeconds.observeNanos(blockingNanos);
         metrics.disk.backendDefragDurationSeconds.observeNanos(durationNanos);
     }
 

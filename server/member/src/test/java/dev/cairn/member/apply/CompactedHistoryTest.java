@@ -88,14 +88,14 @@ class CompactedHistoryTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldDropEveryReaderButASnapshotInsteadOfRaisingTheAlarm(HistoryHolder holder) throws KvException {
+    void shouldDropEveryReaderInsteadOfRaisingTheAlarm(HistoryHolder holder) throws KvException {
         try (HeldHistory held = store.hold(1, holder)) {
             rewrite(60);
             compact();
             rewrite(60);
 
-            assertThat(held.isLost()).isEqualTo(holder != HistoryHolder.SNAPSHOT);
-            assertThat(member.noSpaceAlarmsProposed == 0).isEqualTo(held.isLost());
+            assertThat(held.isLost()).isTrue();
+            assertThat(member.noSpaceAlarmsProposed).isZero();
         }
     }
 

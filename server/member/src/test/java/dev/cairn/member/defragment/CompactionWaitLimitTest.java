@@ -133,15 +133,22 @@ class CompactionWaitLimitTest {
     }
 
     @Test
-    void shouldNotDropASnapshot() throws KvException {
+    void shouldDropASnapshotOnlyBeforeItFillsTheStore() throws KvException {
         put();
-        try (StoreImage image = store.image()) {
-            for (int round = 0; round < 60; round++) {
+        try (StoreImage slow = store.image();
+                StoreImage hung = store.image()) {
+            for (int round = 0; round < 100; round++) {
                 put();
                 compact(() -> {});
                 pass(1);
+                assertThat(store.sizeInUse()).isLessThan(QUOTA * 9 / 10);
+                if (round == 30) {
+                    assertThat(slow.next(pair -> {}))
+                            .as("kept while there is room")
+                            .isTrue();
+                }
             }
-            assertThat(image.next(pair -> {})).isTrue();
+            assertThatThrownBy(() -> hung.next(pair -> {})).isInstanceOf(StoreImage.LostException.class);
         }
     }
 

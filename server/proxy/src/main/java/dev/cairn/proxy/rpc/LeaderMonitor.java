@@ -1,22 +1,21 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether the members have a leader, by keeping a stream open that is only served while there is one. Until the
- * first stream is rejected, a leader is assumed. Thread-safe. Tasks waiting for the loss of the leader are bounded by
+ * Detects whether the members have a leader, by keeping a stream open that is only served while there is one. The end
+ * of one stream says little, because its member may just restart. The leader is lost if no member serves the next in
+ * time. Thread-safe. Tasks waiting for the loss of the leader are bounded by
  * the client streams.
  */
 final class LeaderMonitor implements UpstreamWatch.Listener {
@@ -27,12 +26,18 @@ final class LeaderMonitor implements UpstreamWatch.Listener {
 
     private static final long RETRY_MILLIS = 100;
 
+    /** A member with the default election timeout keeps its own streams for as long without a leader. */
+    private static final long PATIENCE_MILLIS = 3000;
+
     private final Channel channel;
     private final EventLoop loop;
     private final Set<Runnable> waiting = ConcurrentHashMap.newKeySet();
     private volatile boolean lost;
     private volatile @Nullable UpstreamWatch watch;
     private volatile boolean closed;
+
+    /** Confined to the loop, which also makes all changes of {@link #lost}. */
+    private long responses;
 
     LeaderMonitor(Channel channel, EventLoop loop) {
         this.channel = channel;
@@ -67,27 +72,32 @@ final class LeaderMonitor implements UpstreamWatch.Listener {
     /** Any response, including a cancellation of the watch, shows that the stream is served. */
     @Override
     public void onResponse(UpstreamWatch from, WatchResponse response) {
-        lost = false;
+        loop.execute(() -> {
+            responses++;
+            lost = false;
+        });
     }
 
     @Override
     public void onEnd(UpstreamWatch from, Status status) {
-        if (closed) {
-            return;
+        if (!closed) {
+            loop.execute(() -> {
+                long before = responses;
+                loop.schedule(() -> loseUnlessServedSince(before), PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+                loop.schedule(this::open, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            });
         }
-        if (EtcdError.LOGIN_ENDED_TEXT.equals(status.getDescription())) {
-            // Authentication has been enabled, which says nothing about the leader.
-            loop.execute(this::open);
-            return;
-        }
-        lost = true;
-        List<Runnable> tasks = new ArrayList<>(waiting);
-        for (Runnable task : tasks) {
-            if (waiting.remove(task)) {
-                task.run();
+    }
+
+    private void loseUnlessServedSince(long responsesBefore) {
+        if (responses == responsesBefore) {
+            lost = true;
+            for (Runnable task : new ArrayList<>(waiting)) {
+                if (waiting.remove(task)) {
+                    task.run();
+                }
             }
         }
-        loop.schedule(this::open, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     void close() {

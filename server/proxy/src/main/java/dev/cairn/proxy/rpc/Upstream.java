@@ -13,8 +13,6 @@ import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -91,18 +89,12 @@ public final class Upstream implements AutoCloseable {
             throw new ConfigException("etcdclient: no available endpoints");
         }
         resolver = new EndpointResolver(settings.endpoints());
-        NettyChannelBuilder builder = resolver.channel()
+        NettyChannelBuilder builder = resolver.channel(loops)
                 .defaultLoadBalancingPolicy("round_robin")
                 .defaultServiceConfig(retryConfig())
                 .disableServiceConfigLookUp()
-                .eventLoopGroup(loops.group())
                 .directExecutor()
                 .maxInboundMessageSize(bytes(settings.maxReceiveBytes()));
-        if (resolver.unix()) {
-            builder.channelType(loops.unixClient(), DomainSocketAddress.class);
-        } else {
-            builder.channelType(loops.tcpClient(), InetSocketAddress.class);
-        }
         if (!settings.keepAliveTime().isZero() && !settings.keepAliveTime().isNegative()) {
             builder.keepAliveTime(settings.keepAliveTime().toNanos(), TimeUnit.NANOSECONDS)
                     .keepAliveTimeout(Math.max(1, settings.keepAliveTimeout().toNanos()), TimeUnit.NANOSECONDS)

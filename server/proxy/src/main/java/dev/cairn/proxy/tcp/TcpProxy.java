@@ -4,6 +4,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SharedLookups;
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.peers.LocalPorts;
 import dev.cairn.transport.net.EventLoops;
 import dev.cairn.transport.net.ListenAddress;
 import dev.cairn.transport.net.TcpKeepAlive;
@@ -20,7 +21,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Forwards each connection to one backend. If a backend cannot be reached, the connection is forwarded to the next one,
- * or closed if there is none. The unreachable backend is not used until an attempt to connect to it succeeds; one is
- * made after every retry delay.
+ * or closed if there is none. The unreachable backend is tried again after every retry delay, and for each
+ * connection that finds no other one.
  *
  * <p>Connections are bounded by the file descriptors of the process. They share one lookup for each backend.
  */
@@ -72,7 +75,7 @@ public final class TcpProxy {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel client) {
-                        serve(client);
+                        serve(client, new LinkedHashSet<>(backends.all()));
                     }
                 });
         TcpKeepAlive.times(loops.epoll()).forEach(bootstrap::childOption);
@@ -104,27 +107,40 @@ public final class TcpProxy {
         }
     }
 
-    private void serve(Channel client) {
-        TcpBackend backend = backends.next();
+    /**
+     * @param untried the backends that are left to try if none is active. Members may have returned since the last
+     *     retry, as in a rolling restart.
+     */
+    private void serve(Channel client, Set<TcpBackend> untried) {
+        TcpBackend active = backends.next();
+        TcpBackend backend =
+                active != null ? active : untried.stream().findFirst().orElse(null);
         if (backend == null) {
             client.close();
             return;
         }
-        dial(backend, client.eventLoop(), new Consumer<>() {
-            @Override
-            public void accept(Object outcome) {
-                if (outcome instanceof Channel reached) {
-                    join(client, reached);
-                } else {
-                    deactivate(backend, String.valueOf(outcome));
-                    serve(client);
-                }
+        untried.remove(backend);
+        dial(backend, client.eventLoop(), outcome -> {
+            if (outcome instanceof Channel reached) {
+                activate(backend);
+                join(client, reached);
+            } else {
+                deactivate(backend, String.valueOf(outcome));
+                serve(client, untried);
             }
         });
     }
 
+    private static void activate(TcpBackend backend) {
+        if (backend.setActive(true)) {
+            LOG.atInfo().setMessage("activated").addKeyValue("address", backend).log();
+        }
+    }
+
     private void deactivate(TcpBackend backend, String error) {
-        backend.setActive(false);
+        if (!backend.setActive(false)) {
+            return;
+        }
         LOG.atWarn()
                 .setMessage("deactivated endpoint")
                 .addKeyValue("address", backend)
@@ -172,17 +188,18 @@ public final class TcpProxy {
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
+                .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) DIAL_LIMIT.toMillis())
                 .handler(new ChannelInboundHandlerAdapter());
         TcpKeepAlive.times(loops.epoll()).forEach(bootstrap::option);
         bootstrap.connect(address).addListener((ChannelFuture connected) -> {
-            if (connected.isSuccess()) {
+            Throwable failure = LocalPorts.failureOf(connected);
+            if (failure == null) {
                 done.accept(connected.channel());
             } else if (at + 1 < addresses.size()) {
                 dial(addresses, at + 1, port, loop, done);
             } else {
-                done.accept("dial tcp " + ListenAddress.text(address) + ": "
-                        + connected.cause().getMessage());
+                done.accept("dial tcp " + ListenAddress.text(address) + ": " + failure.getMessage());
             }
         });
     }
@@ -193,11 +210,7 @@ public final class TcpProxy {
                 dial(backend, loops.group().next(), outcome -> {
                     if (outcome instanceof Channel reached) {
                         reached.close();
-                        backend.setActive(true);
-                        LOG.atInfo()
-                                .setMessage("activated")
-                                .addKeyValue("address", backend)
-                                .log();
+                        activate(backend);
                     } else {
                         LOG.atWarn()
                                 .setMessage("failed to activate endpoint (stay inactive for another interval)")

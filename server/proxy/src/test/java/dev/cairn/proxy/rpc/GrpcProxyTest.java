@@ -55,6 +55,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the proxy in front of a member that fails as requested by the test. */
 @Timeout(60)
@@ -361,8 +362,9 @@ class GrpcProxyTest {
         assertThat(end.getDescription()).isEqualTo(EtcdError.LOGIN_ENDED_TEXT);
     }
 
-    @Test
-    void shouldNotTakeTheEnablingOfAuthenticationForTheLossOfTheLeader() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {EtcdError.LOGIN_ENDED_TEXT, "etcdserver: server stopped", "etcdserver: no leader"})
+    void shouldKeepStreamsIfAnotherMemberHasALeader(String end) throws Exception {
         start(false);
         FakeMember.Watch leader = member().nextLeaderWatch();
         leader.created(10);
@@ -371,8 +373,8 @@ class GrpcProxyTest {
         watch.created(10);
         assertThat(wants.next().getCreated()).isTrue();
 
-        leader.fail(Status.UNAVAILABLE.withDescription(EtcdError.LOGIN_ENDED_TEXT));
-        member().nextLeaderWatch();
+        leader.fail(Status.UNAVAILABLE.withDescription(end));
+        member().nextLeaderWatch().created(10);
         watch.answers().onNext(event(11));
         assertThat(wants.next().getEventsCount()).isEqualTo(1);
     }

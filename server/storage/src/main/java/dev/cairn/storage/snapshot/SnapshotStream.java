@@ -4,12 +4,14 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.crypto.Digests;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.store.StoreExports;
+import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,10 +44,15 @@ final class SnapshotStream implements AutoCloseable {
     private final StoreExports store;
     private final String storageVersion;
     private final long bootstrapId;
+    private final LongFunction<ResponseHeader> headers;
     private final ServerCallStreamObserver<SnapshotResponse> call;
     private final MessageDigest digest;
     private final long startedNanos = System.nanoTime();
     private @Nullable DatabaseSource source;
+
+    /** Has the revision of the snapshot. */
+    private ResponseHeader header = ResponseHeader.getDefaultInstance();
+
     private boolean planned;
     private boolean sent;
     private long remaining;
@@ -60,10 +67,12 @@ final class SnapshotStream implements AutoCloseable {
             StoreExports store,
             String storageVersion,
             long bootstrapId,
+            LongFunction<ResponseHeader> headers,
             ServerCallStreamObserver<SnapshotResponse> call) {
         this.store = store;
         this.storageVersion = storageVersion;
         this.bootstrapId = bootstrapId;
+        this.headers = headers;
         this.call = call;
         this.digest = Digests.sha256();
     }
@@ -85,7 +94,9 @@ final class SnapshotStream implements AutoCloseable {
     private Progress slice() {
         DatabaseSource open = source;
         if (open == null) {
-            open = DatabaseSource.forBackup(store.image(), storageVersion, bootstrapId);
+            StoreImage image = store.image();
+            header = headers.apply(image.revision());
+            open = DatabaseSource.forBackup(image, storageVersion, bootstrapId);
             source = open;
         }
         long end = System.nanoTime() + SLICE_NANOS;
@@ -115,7 +126,8 @@ final class SnapshotStream implements AutoCloseable {
     }
 
     private void send(DatabaseSource from) {
-        SnapshotResponse.Builder message = SnapshotResponse.newBuilder().setVersion(storageVersion);
+        SnapshotResponse.Builder message =
+                SnapshotResponse.newBuilder().setHeader(header).setVersion(storageVersion);
         if (remaining == 0) {
             LOG.info("sending database sha256 checksum to client");
             // The last message is the digest of all data before it.

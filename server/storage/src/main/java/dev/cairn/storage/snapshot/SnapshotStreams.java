@@ -5,12 +5,14 @@ import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -61,13 +63,17 @@ public final class SnapshotStreams {
         this.meter = meter;
     }
 
-    /** Starts a backup. Must be called before the gRPC service method returns. */
-    public void start(ServerCallStreamObserver<SnapshotResponse> call) {
+    /**
+     * Starts a backup. Must be called before the gRPC service method returns.
+     *
+     * @param headers returns the header for a revision
+     */
+    public void start(ServerCallStreamObserver<SnapshotResponse> call, LongFunction<ResponseHeader> headers) {
         if (!tryAdmit()) {
             call.onError(EtcdError.TOO_MANY_REQUESTS.asException());
             return;
         }
-        Turn turn = new Turn(new SnapshotStream(store, storageVersion.get(), bootstrapId.getAsLong(), call));
+        Turn turn = new Turn(new SnapshotStream(store, storageVersion.get(), bootstrapId.getAsLong(), headers, call));
         call.setOnReadyThreshold(WAITING_BYTES_MAX);
         call.setOnReadyHandler(turn::want);
         call.setOnCancelHandler(() -> {

@@ -12,6 +12,7 @@ import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -150,7 +151,7 @@ class SnapshotStreamsTest {
     @Test
     void shouldSendADatabaseAndItsDigest() throws Exception {
         Call call = new Call(Integer.MAX_VALUE);
-        streams.start(call);
+        streams.start(call, SnapshotStreamsTest::header);
         run();
 
         assertThat(call.completed).isTrue();
@@ -166,7 +167,7 @@ class SnapshotStreamsTest {
             remaining -= chunk.getBlob().size();
             assertThat(chunk.getRemainingBytes()).isEqualTo(remaining);
             assertThat(chunk.getVersion()).isEqualTo("3.7.0");
-            assertThat(chunk.hasHeader()).isFalse();
+            assertThat(chunk.getHeader().getRevision()).isEqualTo(store.currentRevision());
         }
         SnapshotResponse last = call.messages.get(call.messages.size() - 1);
         assertThat(last.getVersion()).isEqualTo("3.7.0");
@@ -208,7 +209,7 @@ class SnapshotStreamsTest {
     @Test
     void shouldGenerateOnlyWhatTheTransportAccepts() {
         Call call = new Call(0);
-        streams.start(call);
+        streams.start(call, SnapshotStreamsTest::header);
         run();
         assertThat(call.messages).isEmpty();
         call.allow(3);
@@ -223,7 +224,7 @@ class SnapshotStreamsTest {
     @Test
     void shouldReleaseCompactionWhenTheClientDisconnects() throws Exception {
         Call call = new Call(1);
-        streams.start(call);
+        streams.start(call, SnapshotStreamsTest::header);
         run();
         boolean[] removed = new boolean[1];
         store.scheduleCompaction(store.currentRevision(), () -> removed[0] = true);
@@ -246,10 +247,10 @@ class SnapshotStreamsTest {
         Call refused = new Call(1);
         Call second = new Call(1);
 
-        streams.start(first);
-        streams.start(refused);
+        streams.start(first, SnapshotStreamsTest::header);
+        streams.start(refused, SnapshotStreamsTest::header);
         store.responseMemory().release(others);
-        streams.start(second);
+        streams.start(second, SnapshotStreamsTest::header);
 
         assertThat(first.error).isNull();
         assertThat(refused.error).isNotNull();
@@ -266,19 +267,23 @@ class SnapshotStreamsTest {
         List<Call> calls = new ArrayList<>();
         for (int i = 0; i < SnapshotStreams.STREAMS_MAX; i++) {
             Call call = new Call(1);
-            streams.start(call);
+            streams.start(call, SnapshotStreamsTest::header);
             calls.add(call);
         }
         run();
         Call refused = new Call(1);
-        streams.start(refused);
+        streams.start(refused, SnapshotStreamsTest::header);
         assertThat(refused.error).isNotNull();
         assertThat(Status.fromThrowable(refused.error).getDescription()).isEqualTo("etcdserver: too many requests");
         calls.get(3).cancel();
         run();
         Call next = new Call(Integer.MAX_VALUE);
-        streams.start(next);
+        streams.start(next, SnapshotStreamsTest::header);
         run();
         assertThat(next.completed).isTrue();
+    }
+
+    private static ResponseHeader header(long revision) {
+        return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 }

@@ -14,6 +14,7 @@ public final class DiskMetrics {
     public final Histogram snapSaveTotalDurationSeconds;
     public final Histogram backendCommitDurationSeconds;
     public final Histogram backendDefragDurationSeconds;
+    public final Histogram backendDefragBlockingDurationSeconds;
     public final Histogram backendSnapshotDurationSeconds;
     public final Gauge defragInflight;
     public final Histogram walFsyncDurationSeconds;
@@ -50,6 +51,10 @@ public final class DiskMetrics {
                 doubling(0.001, 14));
         backendDefragDurationSeconds = registry.histogram(
                 "etcd_disk_backend_defrag_duration_seconds", "Defragmentation time.", doubling(0.1, 13));
+        backendDefragBlockingDurationSeconds = registry.histogram(
+                "etcd_disk_backend_defrag_blocking_duration_seconds",
+                "The part of a defragmentation during which the write buffer was full, so that writes had to wait.",
+                doubling(0.001, 17));
         backendSnapshotDurationSeconds = registry.histogram(
                 "etcd_disk_backend_snapshot_duration_seconds",
                 "Time to stream or write a backend snapshot.",

@@ -113,6 +113,8 @@ class MetricsTest {
         metrics.grpc(List.of(service()), true);
         List<String> rendered = metrics.declared().stream()
                 .filter(family -> !family.name().startsWith("cairn_"))
+                // etcd has this one from 3.8 on.
+                .filter(family -> !family.name().equals("etcd_disk_backend_defrag_blocking_duration_seconds"))
                 .map(MetricsTest::rowOf)
                 .toList();
         List<String> expected = new ArrayList<>();

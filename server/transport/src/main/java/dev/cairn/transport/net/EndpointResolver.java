@@ -13,6 +13,7 @@ import io.grpc.NameResolverProvider;
 import io.grpc.Status;
 import io.grpc.StatusOr;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -73,12 +74,7 @@ public final class EndpointResolver extends NameResolverProvider {
         this.unix = anyUnix;
     }
 
-    /** Returns the builder of a channel to one endpoint, through the JVM's proxy for HTTPS if it has one. */
-    public static NettyChannelBuilder channelTo(String endpoint) throws ConfigException {
-        return of(endpoint).channel();
-    }
-
-    /** Returns a resolver for one endpoint, like the one that {@link #channelTo} uses. */
+    /** Returns a resolver for one endpoint, which it reaches through the JVM's proxy for HTTPS if there is one. */
     public static EndpointResolver of(String endpoint) throws ConfigException {
         return new EndpointResolver(List.of(endpoint), true);
     }
@@ -89,17 +85,30 @@ public final class EndpointResolver extends NameResolverProvider {
     }
 
     public static EtcdUrl url(String endpoint) throws ConfigException {
-        return EtcdUrl.parse(endpoint.contains("://") || endpoint.startsWith("unix") ? endpoint : "http://" + endpoint);
+        return EtcdUrl.parse(hasScheme(endpoint) ? endpoint : "http://" + endpoint);
     }
 
-    public boolean unix() {
-        return unix;
+    /** The URL of a Unix socket needs no slashes. */
+    public static boolean hasScheme(String endpoint) {
+        return endpoint.contains("://") || endpoint.matches("unixs?:.*");
     }
 
     /** Returns the builder of the channel to these endpoints. */
     @SuppressWarnings("deprecation") // The replacement registers the resolver for the whole JVM.
     public NettyChannelBuilder channel() {
         return NettyChannelBuilder.forTarget(SCHEME + ":///members").nameResolverFactory(this);
+    }
+
+    /**
+     * Like {@link #channel()}, on these event loops. Only such a channel can reach Unix sockets. Its local ports do not
+     * keep a member on this machine from binding them.
+     */
+    public NettyChannelBuilder channel(EventLoops loops) {
+        NettyChannelBuilder builder = channel().eventLoopGroup(loops.group());
+        return unix
+                ? builder.channelType(loops.unixClient(), DomainSocketAddress.class)
+                : builder.channelType(loops.tcpClient(), InetSocketAddress.class)
+                        .withOption(ChannelOption.SO_REUSEADDR, true);
     }
 
     public List<String> endpoints() {

@@ -13,6 +13,9 @@ import java.util.List;
 
 /** Reads certificates and revocation lists from TLS files. Stateless. */
 public final class Certificates {
+    static final String ML_DSA =
+            "a certificate has an ML-DSA key, which the TLS of Java does not support; use RSA, ECDSA or Ed25519";
+
     private Certificates() {}
 
     private interface Parser<C> {
@@ -57,6 +60,12 @@ public final class Certificates {
             } catch (CertificateException e) {
                 TlsLog.skippedBlock(bundle.source(), certificate.getSubjectX500Principal() + ": " + e.getMessage());
             }
+        }
+        if (!trusted.isEmpty() && trusted.stream().allMatch(ParsedCertificate::hasMlDsaKey)) {
+            throw bundle.bad(ML_DSA);
+        }
+        if (trusted.removeIf(ParsedCertificate::hasMlDsaKey)) {
+            TlsLog.skippedBlock(bundle.source(), ML_DSA);
         }
         // Without any, the strict reading fails with the line and the reason.
         return Authorities.of(trusted.isEmpty() ? in(bundle, blocks, ParsedCertificate::new) : trusted);

@@ -30,6 +30,9 @@ public final class TlsIdentity extends X509ExtendedKeyManager {
 
     public static TlsIdentity of(TlsFile certificateFile, TlsFile keyFile) throws TlsException {
         List<X509Certificate> chain = Certificates.chain(certificateFile);
+        if (chain.stream().anyMatch(each -> each instanceof ParsedCertificate parsed && parsed.hasMlDsaKey())) {
+            throw certificateFile.bad(Certificates.ML_DSA);
+        }
         PrivateKey key = PrivateKeys.in(keyFile);
         if (chain.get(0) instanceof ParsedCertificate first && !first.hasKeyForTls()) {
             throw certificateFile.bad(

@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -16,6 +18,7 @@ import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,6 +70,23 @@ class ApplicationTlsTest {
             assertThatThrownBy(() -> check(inset, retired)).hasMessageContaining("line 1: the CERTIFICATE is indented");
         }
         check("\ufeff" + retired.pem() + authority.pem(), retired);
+    }
+
+    @Test
+    void shouldRefuseMlDsaByNameUnlessABundleHasOtherAuthorities() throws Exception {
+        KeyPair keys = KeyPairGenerator.getInstance("ML-DSA-65", new BouncyCastleProvider())
+                .generateKeyPair();
+        Authority.Issued issued = authority.issue(keys, "SHA256withECDSA", List.of());
+        Path certificate = directory.resolve("ml-dsa.crt");
+        Path key = directory.resolve("ml-dsa.key");
+        Authority.write(issued, certificate, key);
+
+        assertThatThrownBy(() -> TlsIdentity.of(
+                        TlsFile.read(TlsPath.of("cert-file", certificate)), TlsFile.read(TlsPath.of("key-file", key))))
+                .hasMessageContainingAll(certificate.toString(), "ML-DSA");
+        String pem = issued.certificatePem();
+        assertThatThrownBy(() -> check(pem, authority)).hasMessageContainingAll("ca.pem", "ML-DSA");
+        check(pem + authority.pem(), authority);
     }
 
     private void check(String bundle, Authority issuer) throws Exception {
