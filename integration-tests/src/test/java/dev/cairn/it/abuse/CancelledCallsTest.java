@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -59,7 +58,7 @@ class CancelledCallsTest {
                         "--election-timeout=50000",
                         "--heartbeat-interval=" + tickMillis,
                         "--strict-reconfig-check=false")
-                .withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx100m"));
+                .withJavaOptions("-Xmx100m");
         server.start();
         channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
         ClusterGrpc.newBlockingStub(channel)

@@ -31,7 +31,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -82,14 +81,11 @@ class IllBehavedClientsTest {
                         "--bcrypt-cost=8",
                         "--enable-pprof",
                         "--listen-metrics-urls=http://127.0.0.1:" + metricsPort)
-                .withVariables(Map.of(
-                        "CAIRN_JAVA_OPTS",
-                        "-Xmx128m " + DeclaredCores.draw(seed).javaOption()));
+                .withJavaOptions("-Xmx128m " + DeclaredCores.draw(seed).javaOption());
         server.start();
         channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
-        Command.run(Command.etcdctl(server, "user", "add", "root:secret"), LIMIT)
-                .success();
-        Command.run(Command.etcdctl(server, "auth", "enable"), LIMIT).success();
+        server.ctl("user", "add", "root:secret").success();
+        server.ctl("auth", "enable").success();
     }
 
     @AfterEach

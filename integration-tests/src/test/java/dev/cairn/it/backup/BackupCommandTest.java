@@ -35,9 +35,8 @@ class BackupCommandTest {
         try (ServerProcess server = prepared) {
             server.start();
             server.await("a full backup", LIMIT, () -> server.log().contains("took full backup"));
-            Command.run(Command.etcdctl(server, "put", "key", "first"), LIMIT).success();
-            String json = Command.run(Command.etcdctl(server, "put", "key", "last", "-w", "json"), LIMIT)
-                    .success();
+            server.ctl("put", "key", "first").success();
+            String json = server.ctl("put", "key", "last", "-w", "json").success();
             server.terminate(LIMIT);
             return revision(json);
         }
@@ -65,8 +64,7 @@ class BackupCommandTest {
     private static void backUpOneWrite(ServerProcess server) {
         server.start();
         int logged = server.log().length();
-        String json = Command.run(Command.etcdctl(server, "put", "key", "value", "-w", "json"), LIMIT)
-                .success();
+        String json = server.ctl("put", "key", "value", "-w", "json").success();
         server.await(
                 "a backup of the write",
                 LIMIT,
@@ -191,15 +189,9 @@ class BackupCommandTest {
                 .reserve()) {
             server.start();
             server.await("a full backup", LIMIT, () -> server.log().contains("took full backup"));
-            assertThat(Command.run(Command.etcdctl(server, "put", "key", "value"), LIMIT)
-                            .err())
-                    .contains("space exceeded");
+            assertThat(server.ctl("put", "key", "value").err()).contains("space exceeded");
             server.await(
-                    "the alarm",
-                    LIMIT,
-                    () -> Command.run(Command.etcdctl(server, "alarm", "list"), LIMIT)
-                            .out()
-                            .contains("NOSPACE"));
+                    "the alarm", LIMIT, () -> server.ctl("alarm", "list").out().contains("NOSPACE"));
             server.terminate(LIMIT);
         }
 

@@ -48,7 +48,7 @@ class EtcdutlCheckTest {
     }
 
     private static String ctl(ServerProcess server, String... arguments) {
-        return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+        return server.ctl(arguments).success();
     }
 
     private static Path data(Path program, Path place, boolean killed) {

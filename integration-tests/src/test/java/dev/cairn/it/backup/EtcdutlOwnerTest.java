@@ -38,9 +38,8 @@ class EtcdutlOwnerTest {
     static void runAMember(@TempDir Path shared) {
         snapshot = shared.resolve("snapshot.db");
         try (ServerProcess server = ServerProcess.start(Programs.ours(), shared, QuickElection.and())) {
-            Command.run(Command.etcdctl(server, "put", "k", "v"), LIMIT).success();
-            Command.run(Command.etcdctl(server, "snapshot", "save", snapshot.toString()), LIMIT)
-                    .success();
+            server.ctl("put", "k", "v").success();
+            server.ctl("snapshot", "save", snapshot.toString()).success();
             server.terminate(LIMIT);
             stopped = server.dataDirectory();
         }
@@ -105,7 +104,7 @@ class EtcdutlOwnerTest {
         try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory, QuickElection.and())) {
             assertThat(server.dataDirectory()).isEqualTo(data);
             server.start();
-            Command.Result put = Command.run(Command.etcdctl(server, "put", "k", "v"), LIMIT);
+            Command.Result put = server.ctl("put", "k", "v");
             server.terminate(LIMIT);
 
             assertOwned(data, put);

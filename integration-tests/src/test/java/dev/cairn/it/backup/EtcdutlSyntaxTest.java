@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(1800)
 class EtcdutlSyntaxTest {
-    private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final String PEER = "http://127.0.0.1:1";
     private static final Pattern MEMBER =
             Pattern.compile("\\{\"id\":\\d+,\"peerURLs\":\\[\"(" + PEER + "|http://localhost:2380)\"[^}]*");
@@ -60,11 +58,9 @@ class EtcdutlSyntaxTest {
     private void compare(int count) throws IOException {
         try (ServerProcess server = ServerProcess.start(Programs.real("etcd"), directory, QuickElection.and())) {
             for (int i = 0; i < 20; i++) {
-                Command.run(Command.etcdctl(server, "put", "key", "value"), LIMIT)
-                        .success();
+                server.ctl("put", "key", "value").success();
             }
-            Command.run(Command.etcdctl(server, "snapshot", "save", path("saved.db")), LIMIT)
-                    .success();
+            server.ctl("snapshot", "save", path("saved.db")).success();
         }
         List<String> differences = new ArrayList<>();
         int accepted = 0;

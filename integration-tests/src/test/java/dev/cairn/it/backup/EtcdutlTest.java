@@ -43,8 +43,7 @@ class EtcdutlTest {
         try (ServerProcess server = ServerProcess.start(program, place, QuickElection.and())) {
             Path file = place.resolve("snapshot.db");
             for (int i = 0; i < 30; i++) {
-                Command.run(Command.etcdctl(server, "put", "key-" + i % 7, "v".repeat(i * 300)), LIMIT)
-                        .success();
+                server.ctl("put", "key-" + i % 7, "v".repeat(i * 300)).success();
             }
             for (String[] call : new String[][] {
                 {"del", "key-3", "key-5"},
@@ -53,7 +52,7 @@ class EtcdutlTest {
                 {"user", "add", "root:secret"},
                 {"snapshot", "save", file.toString()}
             }) {
-                Command.run(Command.etcdctl(server, call), LIMIT).success();
+                server.ctl(call).success();
             }
             return file;
         }
@@ -152,12 +151,10 @@ class EtcdutlTest {
             Path place = directory.resolve("of-" + program.getFileName() + program.hashCode());
             try (ServerProcess server = ServerProcess.start(program, place, QuickElection.and())) {
                 for (int i = 0; i < 20; i++) {
-                    Command.run(Command.etcdctl(server, "put", "key-" + i % 7, "v-" + i), LIMIT)
-                            .success();
+                    server.ctl("put", "key-" + i % 7, "v-" + i).success();
                 }
-                Command.run(Command.etcdctl(server, "compact", "9"), LIMIT).success();
-                String output = Command.run(Command.etcdctl(server, "endpoint", "hashkv", "-w", "json"), LIMIT)
-                        .success();
+                server.ctl("compact", "9").success();
+                String output = server.ctl("endpoint", "hashkv", "-w", "json").success();
                 String data = server.dataDirectory().toString();
                 for (String[] command : new String[][] {
                     {"hashkv", data, "--timeout=300ms"}, {"defrag", "--data-dir", data, "--timeout=300ms"}

@@ -59,7 +59,7 @@ class RecoverFilesTest {
     static void write(@TempDir Path shared) {
         original = ServerProcess.start(Programs.ours(), shared);
         try {
-            Command.run(Command.etcdctl(original, "put", "k", VALUE), LIMIT).success();
+            original.ctl("put", "k", VALUE).success();
         } finally {
             original.terminate(LIMIT);
         }
@@ -166,8 +166,7 @@ class RecoverFilesTest {
             try (ServerProcess server =
                     ServerProcess.prepare(Programs.ours(), directory).reserve()) {
                 assertServes(server.withFlags("--wal-dir=" + wal));
-                assertThat(Command.run(Command.etcdctl(server, "get", "k", "-w", "fields"), LIMIT)
-                                .success())
+                assertThat(server.ctl("get", "k", "-w", "fields").success())
                         .containsPattern("\"Revision\" : \\d{13,14}\n");
             }
             Path old = setAside(member);
@@ -244,9 +243,7 @@ class RecoverFilesTest {
                             .success())
                     .contains("Writes that the cluster has acknowledged after term 2");
             assertServes(server);
-            assertThat(Command.run(Command.etcdctl(server, "member", "list"), LIMIT)
-                            .success())
-                    .contains(server.peerUrl());
+            assertThat(server.ctl("member", "list").success()).contains(server.peerUrl());
         }
     }
 
@@ -305,8 +302,7 @@ class RecoverFilesTest {
 
     private static void assertServes(ServerProcess server) {
         server.start();
-        assertThat(Command.run(Command.etcdctl(server, "get", "k"), LIMIT).success())
-                .contains(VALUE);
+        assertThat(server.ctl("get", "k").success()).contains(VALUE);
     }
 
     private Path copy(String name) {

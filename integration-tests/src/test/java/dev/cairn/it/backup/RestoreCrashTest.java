@@ -131,9 +131,7 @@ class RestoreCrashTest {
             Command.run(restore(target, flags), LIMIT).success();
             assertThat(target.resolve("member.restoring")).doesNotExist();
             server.start();
-            assertThat(Command.run(
-                                    Command.etcdctl(server, "get", "", "--prefix", "--count-only", "-w", "fields"),
-                                    LIMIT)
+            assertThat(server.ctl("get", "", "--prefix", "--count-only", "-w", "fields")
                             .success())
                     .contains("\"Count\" : " + KEYS);
         }

@@ -53,7 +53,7 @@ class RestoreTest {
     }
 
     private static String ctl(ServerProcess server, String... arguments) {
-        return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+        return server.ctl(arguments).success();
     }
 
     /**
@@ -115,7 +115,7 @@ class RestoreTest {
         for (String question : questions) {
             List<String> arguments = new ArrayList<>(List.of(AS_ROOT));
             arguments.addAll(List.of(question.split(" ")));
-            Command.Result result = Command.run(Command.etcdctl(server, arguments.toArray(String[]::new)), LIMIT);
+            Command.Result result = server.ctl(arguments.toArray(String[]::new));
             // The term is removed, since each start causes an election.
             responses.add(question + ": "
                     + result.out().replaceAll("\"(raft_term|RaftTerm)\" ?: ?\\d+", "")

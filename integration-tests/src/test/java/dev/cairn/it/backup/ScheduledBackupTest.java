@@ -1,12 +1,13 @@
 package dev.cairn.it.backup;
 
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.cluster.QuickElection;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -41,7 +42,7 @@ class ScheduledBackupTest {
     Path directory;
 
     private static String ctl(ServerProcess server, String... arguments) {
-        return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+        return server.ctl(arguments).success();
     }
 
     private static long revision(ServerProcess server) {
@@ -199,8 +200,7 @@ class ScheduledBackupTest {
             assertThat(keys(ctl(restored, "get", "key", "--prefix", "-w", "fields")))
                     .isEqualTo(keys(seen.get(1)));
             assertThat(revision(restored)).isGreaterThan(RevisionBump.MARGIN);
-            assertThat(Command.run(Command.etcdctl(restored, "get", "key", "--rev=" + revisions.get(1)), LIMIT)
-                            .err())
+            assertThat(restored.ctl("get", "key", "--rev=" + revisions.get(1)).err())
                     .contains("has been compacted");
         }
     }
@@ -245,16 +245,16 @@ class ScheduledBackupTest {
     @Test
     void shouldTakeBackupsWhileEtcdLeads() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
-        try (Group group = Group.bootstrap(directory, List.of(), Group.real(), Group.real(), Group.real())) {
-            group.makeLeader(0);
-            group.member(2).terminate(LIMIT);
-            group.member(2)
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real(), real(), real())) {
+            cluster.makeLeader(0);
+            cluster.member(2).terminate(LIMIT);
+            cluster.member(2)
                     .withProgram(Programs.ours())
-                    .withFlags(group.flags(2, "existing", "--backup-dir=" + backups, "--backup-archive"))
+                    .withFlags(cluster.flags(2, "existing", "--backup-dir=" + backups, "--backup-archive"))
                     .start();
-            group.ctlUntilDone(0, "put", "key", "value");
-            new Backups(backups).awaitReached(new Target.AtRevision(2), group.member(2));
-            assertThat(group.awaitLeader()).isNotEqualTo(2);
+            cluster.ctlUntilDone(0, "put", "key", "value");
+            new Backups(backups).awaitReached(new Target.AtRevision(2), cluster.member(2));
+            assertThat(cluster.awaitLeader()).isNotEqualTo(2);
         }
     }
 

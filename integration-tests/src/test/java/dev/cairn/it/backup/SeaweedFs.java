@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.kubernetes.LoopbackNamespace;
 import dev.cairn.it.process.Command;
-import java.io.File;
+import dev.cairn.it.process.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,8 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.opentest4j.TestAbortedException;
 
 /**
  * A real S3 server with one bucket, in a network namespace of its own. Without {@code weed} on the PATH, the test is
@@ -46,12 +44,7 @@ final class SeaweedFs implements AutoCloseable {
     }
 
     static SeaweedFs start(Path directory) throws IOException {
-        Path program = Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                .map(folder -> Path.of(folder, "weed"))
-                .filter(Files::isExecutable)
-                .findFirst()
-                .orElseThrow(() ->
-                        new TestAbortedException("Skipped: weed is not on the PATH; conda-forge has it in seaweedfs"));
+        Path program = Programs.installed("weed", "conda-forge's seaweedfs");
         Path users = Files.writeString(directory.resolve("users.json"), """
                 {"identities": [{"name": "cairn", "actions": ["Read", "Write", "List"],
                   "credentials": [{"accessKey": "cairn", "secretKey": "cairn-secret"}]}]}

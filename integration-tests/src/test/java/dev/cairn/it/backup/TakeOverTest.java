@@ -1,7 +1,7 @@
 package dev.cairn.it.backup;
 
+import static dev.cairn.it.kit.LocalCluster.poll;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Command;
@@ -34,7 +34,7 @@ class TakeOverTest {
     Path directory;
 
     private static String ctl(ServerProcess server, String... arguments) {
-        return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+        return server.ctl(arguments).success();
     }
 
     /**
@@ -139,15 +139,10 @@ class TakeOverTest {
         try (ServerProcess ours = ServerProcess.prepare(Programs.ours(), directory.resolve("ours"), FLAGS)) {
             for (int round = 0; round < 6; round++) {
                 Thread starting = ours.startInBackground(LIMIT);
-                await("the start")
-                        .atMost(LIMIT)
-                        .pollDelay(Duration.ZERO)
-                        .pollInterval(Duration.ofMillis(2))
-                        .until(() -> {
-                            String log = ours.logTail();
-                            return log.contains("taking over the data directory")
-                                    || log.contains("restarting local member");
-                        });
+                poll("the start").pollInterval(Duration.ofMillis(2)).until(() -> {
+                    String log = ours.logTail();
+                    return log.contains("taking over the data directory") || log.contains("restarting local member");
+                });
                 // Any time is suitable, since the test is about kills at arbitrary times.
                 TimeUnit.MILLISECONDS.sleep(round * 15L);
                 ours.kill();
@@ -204,9 +199,7 @@ class TakeOverTest {
                         .redirectOutput(directory.resolve("export").toFile())
                         .start();
                 Path made = server.dataDirectory().resolve("member/snap/tmp-hand-back");
-                await("the export")
-                        .atMost(LIMIT)
-                        .pollDelay(Duration.ZERO)
+                poll("the export")
                         .pollInterval(Duration.ofMillis(1))
                         .until(() -> Files.exists(made) || !exporting.isAlive());
                 TimeUnit.MILLISECONDS.sleep(round * 2L);

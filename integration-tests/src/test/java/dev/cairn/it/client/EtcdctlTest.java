@@ -189,8 +189,7 @@ class EtcdctlTest {
 
         Session(ServerProcess server) {
             this.server = server;
-            String status = Command.run(Command.etcdctl(server, "get", "x", "-w", "json"), LIMIT)
-                    .success();
+            String status = server.ctl("get", "x", "-w", "json").success();
             Matcher ids = IDS.matcher(status);
             assertThat(ids.find()).as(status).isTrue();
             this.clusterId = ids.group(1);

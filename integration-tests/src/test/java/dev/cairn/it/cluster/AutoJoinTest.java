@@ -1,11 +1,13 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.cluster.Group.LIMIT;
-import static dev.cairn.it.cluster.Group.ours;
-import static dev.cairn.it.cluster.Group.real;
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.crash.DataFiles;
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.PeerTls;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import java.io.IOException;
@@ -47,18 +49,18 @@ class AutoJoinTest {
         return member.startInBackground(LIMIT.multipliedBy(3));
     }
 
-    private static void assertVoters(Group group, int count, String... flags) {
+    private static void assertVoters(LocalCluster cluster, int count, String... flags) {
         String[] command = new String[flags.length + 2];
         command[0] = "member";
         command[1] = "list";
         System.arraycopy(flags, 0, command, 2, flags.length);
-        assertThat(group.ctlUntilDone(0, command).lines())
+        assertThat(cluster.ctlUntilDone(0, command).lines())
                 .hasSize(count)
                 .allMatch(line -> line.contains(", started,") && line.endsWith("false"));
     }
 
-    private static String idOfSecond(Group group) {
-        String line = group.ctlUntilDone(0, ROOT, "member", "list")
+    private static String idOfSecond(LocalCluster cluster) {
+        String line = cluster.ctlUntilDone(0, ROOT, "member", "list")
                 .lines()
                 .filter(member -> member.contains(", m1, "))
                 .findFirst()
@@ -69,32 +71,34 @@ class AutoJoinTest {
     @Test
     void shouldGrowAClusterWithUsersAndTakeBackARemovedMemberOnlyAtItsNextStart() throws IOException {
         String right = passwordFlag("right", "secret\r\n");
-        try (Group group = Group.bootstrap(directory, List.of(FLAG, right, "--bcrypt-cost=4"), ours())) {
-            assertThat(group.ctl(0, "put", "key", "anonymous").err()).contains("user name is empty");
-            group.ctl(0, ROOT, "put", "key", "value").success();
-            ServerProcess second = group.member(group.prepare(ours()));
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(FLAG, right, "--bcrypt-cost=4"), ours())) {
+            assertThat(cluster.ctl(0, "put", "key", "anonymous").err()).contains("user name is empty");
+            cluster.ctl(0, ROOT, "put", "key", "value").success();
+            ServerProcess second = cluster.member(cluster.prepare(ours()));
 
-            assertThat(second.withFlags(group.flags(1, "new")).tryStart(LIMIT)).contains("exit code 1");
+            assertThat(second.withFlags(cluster.flags(1, "new")).tryStart(LIMIT))
+                    .contains("exit code 1");
             assertThat(second.logTail()).contains("refusing to bootstrap a second cluster", FLAG);
 
-            begin(second.withFlags(group.flags(1, "new", FLAG, passwordFlag("own", "wrong"))));
+            begin(second.withFlags(cluster.flags(1, "new", FLAG, passwordFlag("own", "wrong"))));
             awaitLine(second, "authentication is enabled, so a new member needs");
-            assertVoters(group, 1, ROOT);
+            assertVoters(cluster, 1, ROOT);
             passwordFlag("own", "secret");
             awaitLine(second, JOINED);
-            assertVoters(group, 2, ROOT);
+            assertVoters(cluster, 2, ROOT);
             assertThat(second.dataDirectory().resolve("member/set-aside")).doesNotExist();
 
-            String oldId = idOfSecond(group);
-            group.changeUntilDone(ROOT, "member", "remove", oldId);
+            String oldId = idOfSecond(cluster);
+            cluster.changeUntilDone(ROOT, "member", "remove", oldId);
             awaitLine(second, "this member has been removed from its cluster");
             assertThat(second.log().lines().filter(line -> line.contains("told-by")))
                     .hasSizeLessThan(2);
-            assertVoters(group, 1, ROOT);
+            assertVoters(cluster, 1, ROOT);
             second.terminate(LIMIT);
             second.start();
             awaitLine(second, JOINED);
-            assertThat(idOfSecond(group)).isNotEqualTo(oldId);
+            assertThat(idOfSecond(cluster)).isNotEqualTo(oldId);
             assertThat(second.dataDirectory().resolve("member/set-aside/lmdb/data.mdb"))
                     .isNotEmptyFile();
 
@@ -102,8 +106,9 @@ class AutoJoinTest {
             second.terminate(LIMIT);
             second.start();
             assertThat(second.logTail()).contains("root has another password");
-            assertThat(group.ctlUntilDone(1, ROOT, "get", "key")).contains("value");
-            assertThat(group.ctl(1, "--user=root:another", "get", "key").err()).contains("authentication failed");
+            assertThat(cluster.ctlUntilDone(1, ROOT, "get", "key")).contains("value");
+            assertThat(cluster.ctl(1, "--user=root:another", "get", "key").err())
+                    .contains("authentication failed");
         }
     }
 
@@ -111,15 +116,15 @@ class AutoJoinTest {
     void shouldJoinWithoutSendingRootsPassword() throws IOException {
         String password = "horse-battery-staple";
         String file = passwordFlag("root", password);
-        try (Group group = Group.unstarted(directory, List.of(FLAG), ours())) {
-            ServerProcess first = group.member(0);
+        try (LocalCluster cluster = LocalCluster.unstarted(directory, List.of(FLAG), ours())) {
+            ServerProcess first = cluster.member(0);
             int behind = Ports.next();
             try (RecordingRelay link =
                     new RecordingRelay(URI.create(first.peerUrl()).getPort(), behind)) {
-                first.withFlags(group.flags(0, "new", FLAG, file, "--listen-peer-urls=http://127.0.0.1:" + behind))
+                first.withFlags(cluster.flags(0, "new", FLAG, file, "--listen-peer-urls=http://127.0.0.1:" + behind))
                         .start();
-                ServerProcess second = group.member(group.prepare(ours()));
-                begin(second.withFlags(group.flags(1, "new", FLAG, file)));
+                ServerProcess second = cluster.member(cluster.prepare(ours()));
+                begin(second.withFlags(cluster.flags(1, "new", FLAG, file)));
                 awaitLine(second, JOINED);
 
                 String encoded = Base64.getEncoder().encodeToString(password.getBytes(StandardCharsets.UTF_8));
@@ -133,86 +138,86 @@ class AutoJoinTest {
     @ParameterizedTest
     @ValueSource(strings = {"repairBeforeJoin", "raftBeforeSave"})
     void shouldJoinAgainAfterARemovalBeforeItsFirstEntry(String failPoint) {
-        try (Group group = Group.bootstrap(directory, List.of(FLAG), ours())) {
-            ServerProcess second = group.member(group.prepare(ours()));
-            second.withFlags(group.flags(1, "new", FLAG)).startWith(failPoint + "=panic");
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG), ours())) {
+            ServerProcess second = cluster.member(cluster.prepare(ours()));
+            second.withFlags(cluster.flags(1, "new", FLAG)).startWith(failPoint + "=panic");
             assertThat(second.tryStart(LIMIT)).contains("exit code");
-            String learner = group.ctlUntilDone(0, "member", "list")
+            String learner = cluster.ctlUntilDone(0, "member", "list")
                     .lines()
                     .filter(line -> line.endsWith("true"))
                     .findFirst()
                     .orElseThrow();
-            group.changeUntilDone("member", "remove", learner.substring(0, learner.indexOf(',')));
+            cluster.changeUntilDone("member", "remove", learner.substring(0, learner.indexOf(',')));
 
             begin(second.startWith(""));
 
             awaitLine(second, JOINED);
-            assertVoters(group, 2);
+            assertVoters(cluster, 2);
         }
     }
 
     @Test
     void shouldBootstrapOnlyWhenEveryPeerHasAnsweredThatItIsEmpty() {
-        try (Group group = Group.unstarted(directory, List.of(FLAG), ours(), ours(), ours())) {
-            String silence = "m2 (" + group.member(2).peerUrl() + ") has not answered that it is empty";
+        try (LocalCluster cluster = LocalCluster.unstarted(directory, List.of(FLAG), ours(), ours(), ours())) {
+            String silence = "m2 (" + cluster.member(2).peerUrl() + ") has not answered that it is empty";
             for (int i : List.of(0, 1)) {
-                begin(group.member(i));
+                begin(cluster.member(i));
             }
             for (int i : List.of(0, 1)) {
-                awaitLine(group.member(i), silence);
-                assertThat(group.member(i).dataDirectory().resolve("member/wal"))
+                awaitLine(cluster.member(i), silence);
+                assertThat(cluster.member(i).dataDirectory().resolve("member/wal"))
                         .doesNotExist();
             }
-            group.start(2);
-            for (int i = 0; i < group.size(); i++) {
-                group.ctlUntilDone(i, "put", "key", "value");
-                assertThat(group.member(i).log())
+            cluster.start(2);
+            for (int i = 0; i < cluster.size(); i++) {
+                cluster.ctlUntilDone(i, "put", "key", "value");
+                assertThat(cluster.member(i).log())
                         .contains("join: bootstrapping")
                         .doesNotContain("repair: ");
             }
-            assertVoters(group, 3);
+            assertVoters(cluster, 3);
 
             // Without the flag, these two would be the quorum of an empty cluster.
             for (int i : List.of(0, 1)) {
-                group.member(i).kill();
+                cluster.member(i).kill();
             }
             for (int i : List.of(0, 1)) {
-                begin(group.member(i).withoutData());
+                begin(cluster.member(i).withoutData());
             }
             for (int i : List.of(0, 1)) {
-                awaitLine(group.member(i), "which has no leader");
-                assertThat(group.member(i).logTail()).doesNotContain("join: bootstrapping");
+                awaitLine(cluster.member(i), "which has no leader");
+                assertThat(cluster.member(i).logTail()).doesNotContain("join: bootstrapping");
             }
-            assertThat(group.ctlUntilDone(2, "get", "key", "--consistency=s")).contains("value");
+            assertThat(cluster.ctlUntilDone(2, "get", "key", "--consistency=s")).contains("value");
         }
     }
 
     @Test
     void shouldNotServeFromACopyThatWasTakenBeforeTheClusterGrew() {
-        try (Group group = Group.bootstrap(directory, List.of(FLAG), ours())) {
-            ServerProcess first = group.member(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG), ours())) {
+            ServerProcess first = cluster.member(0);
             first.terminate(LIMIT);
             Path copy = directory.resolve("copy");
             DataFiles.copy(first.dataDirectory(), copy);
-            List<Integer> added = List.of(group.prepare(ours()), group.prepare(ours()));
-            for (int i = 0; i < group.size(); i++) {
-                begin(group.member(i).withFlags(group.flags(i, "new", FLAG)));
+            List<Integer> added = List.of(cluster.prepare(ours()), cluster.prepare(ours()));
+            for (int i = 0; i < cluster.size(); i++) {
+                begin(cluster.member(i).withFlags(cluster.flags(i, "new", FLAG)));
             }
-            added.forEach(i -> awaitLine(group.member(i), JOINED));
-            group.ctlUntilDone(0, "put", "key", "later");
+            added.forEach(i -> awaitLine(cluster.member(i), JOINED));
+            cluster.ctlUntilDone(0, "put", "key", "later");
 
             first.kill();
-            added.forEach(i -> group.member(i).kill());
+            added.forEach(i -> cluster.member(i).kill());
             DataFiles.copy(copy, first.withoutData().dataDirectory());
             begin(first);
             awaitLine(first, "has not answered whether the cluster has grown");
-            added.forEach(i -> begin(group.member(i)));
+            added.forEach(i -> begin(cluster.member(i)));
             awaitLine(first, "this directory is a copy from before");
             assertThat(first.logTail()).doesNotContain("ready to serve");
 
             first.kill();
             first.withoutData().start();
-            assertThat(group.ctlUntilDone(0, "get", "key")).contains("later");
+            assertThat(cluster.ctlUntilDone(0, "get", "key")).contains("later");
         }
     }
 
@@ -221,18 +226,21 @@ class AutoJoinTest {
     @Tag("faults")
     void shouldJoinOneAtATimeByCertificatesAndReplaceALostVolume() throws IOException {
         List<String> flags = List.of(FLAG, passwordFlag("right", "secret"), "--bcrypt-cost=4");
-        try (Group group = Group.bootstrap(directory, PeerTls.FILES, flags, ours())) {
-            group.ctl(0, ROOT, "put", "key", "value").success();
-            List<Integer> added = List.of(group.prepare(ours()), group.prepare(ours()));
-            added.forEach(i -> begin(group.member(i).withFlags(group.flags(i, "new", FLAG, "--max-learners=2"))));
-            added.forEach(i -> awaitLine(group.member(i), JOINED));
-            assertVoters(group, 3, ROOT);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, PeerTls.FILES, ours())) {
+            cluster.ctl(0, ROOT, "put", "key", "value").success();
+            List<Integer> added = List.of(cluster.prepare(ours()), cluster.prepare(ours()));
+            added.forEach(i -> begin(cluster.member(i).withFlags(cluster.flags(i, "new", FLAG, "--max-learners=2"))));
+            added.forEach(i -> awaitLine(cluster.member(i), JOINED));
+            assertVoters(cluster, 3, ROOT);
 
-            group.member(0).kill();
-            group.member(0).withoutData().withFlags(group.flags(0, "new", FLAG)).start();
-            awaitLine(group.member(0), "repair: finished");
-            assertVoters(group, 3, ROOT);
-            assertThat(group.ctlUntilDone(0, ROOT, "get", "key")).contains("value");
+            cluster.member(0).kill();
+            cluster.member(0)
+                    .withoutData()
+                    .withFlags(cluster.flags(0, "new", FLAG))
+                    .start();
+            awaitLine(cluster.member(0), "repair: finished");
+            assertVoters(cluster, 3, ROOT);
+            assertThat(cluster.ctlUntilDone(0, ROOT, "get", "key")).contains("value");
         }
     }
 
@@ -240,16 +248,16 @@ class AutoJoinTest {
     @Tag("long")
     @Tag("mixes")
     void shouldWaitBesideEtcdUntilAnOperatorHasAddedIt() {
-        try (Group group = Group.bootstrap(directory, real())) {
-            group.ctl(0, "put", "key", "value").success();
-            ServerProcess second = group.member(group.prepare(ours()));
-            begin(second.withFlags(group.flags(1, "new", FLAG)));
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+            cluster.ctl(0, "put", "key", "value").success();
+            ServerProcess second = cluster.member(cluster.prepare(ours()));
+            begin(second.withFlags(cluster.flags(1, "new", FLAG)));
             awaitLine(second, "the peers cannot add a member at its own request");
 
             // The cluster has no quorum until this voter starts.
-            group.ctl(0, "member", "add", "m1", "--peer-urls=" + second.peerUrl())
+            cluster.ctl(0, "member", "add", "m1", "--peer-urls=" + second.peerUrl())
                     .success();
-            assertThat(group.ctlUntilDone(1, "get", "key")).contains("value");
+            assertThat(cluster.ctlUntilDone(1, "get", "key")).contains("value");
         }
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.console.Browser;
+import dev.cairn.it.kit.LocalCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -29,14 +30,14 @@ class ConsoleDiagnosisTest extends DiagnosisTest {
     }
 
     @Override
-    void afterFinding(Group group) {
-        if (!group.member(0).isRunning()) {
+    void afterFinding(LocalCluster cluster) {
+        if (!cluster.member(0).isRunning()) {
             return;
         }
-        browser.open(group.member(0).clientUrl() + "/console/");
+        browser.open(cluster.member(0).clientUrl() + "/console/");
         soon(() -> {
             String findings = Etcdutl.ours(
-                            "doctor", "--endpoints=" + group.member(0).target())
+                            "doctor", "--endpoints=" + cluster.member(0).target())
                     .out();
             List<String> summaries = FINDING.matcher(findings)
                     .results()

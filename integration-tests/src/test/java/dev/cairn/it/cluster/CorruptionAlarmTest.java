@@ -1,8 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.nio.file.Path;
@@ -30,31 +34,29 @@ class CorruptionAlarmTest {
     @ValueSource(booleans = {true, false})
     void shouldFindTheDamagedMember(boolean oursLeads) throws Exception {
         List<String> checks = List.of("--corrupt-check-time=1s");
-        try (Group group = Group.bootstrap(directory, checks, Group.ours(), Group.real(), Group.real())) {
-            group.client(0).putMany("before-", 50);
-            group.awaitEqualStores();
-            String id = group.id(DAMAGED);
-            group.member(DAMAGED).terminate(Group.LIMIT);
-            Path database = group.member(DAMAGED).dataDirectory().resolve("member/snap/db");
-            Command.run(List.of(Programs.real("bolt").toString(), "damage", database.toString()), Group.LIMIT)
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, checks, ours(), real(), real())) {
+            cluster.client(0).putMany("before-", 50);
+            cluster.awaitEqualStores();
+            String id = cluster.id(DAMAGED);
+            cluster.member(DAMAGED).terminate(LIMIT);
+            Path database = cluster.member(DAMAGED).dataDirectory().resolve("member/snap/db");
+            Command.run(List.of(Programs.real("bolt").toString(), "damage", database.toString()), LIMIT)
                     .success();
-            group.makeLeader(oursLeads ? 0 : 1);
-            group.start(DAMAGED);
+            cluster.makeLeader(oursLeads ? 0 : 1);
+            cluster.start(DAMAGED);
 
-            await("the alarm")
-                    .atMost(Group.LIMIT)
-                    .pollDelay(Duration.ZERO)
+            poll("the alarm")
                     .pollInterval(Duration.ofMillis(200))
-                    .until(() -> group.ctl(0, "alarm", "list").out().contains("memberID"));
+                    .until(() -> cluster.ctl(0, "alarm", "list").out().contains("memberID"));
             assertThat(Long.toHexString(Long.parseUnsignedLong(
-                            group.ctlUntilDone(0, "alarm", "list").replaceAll("(?s)memberID:(\\d+).*", "$1"))))
+                            cluster.ctlUntilDone(0, "alarm", "list").replaceAll("(?s)memberID:(\\d+).*", "$1"))))
                     .isEqualTo(id);
             for (int member = 0; member < 3; member++) {
-                assertThat(group.ctlUntilDone(member, "alarm", "list"))
+                assertThat(cluster.ctlUntilDone(member, "alarm", "list"))
                         .as("alarms at m%d", member)
                         .contains("alarm:CORRUPT")
                         .doesNotContain("NOSPACE");
-                assertThat(group.ctl(member, "put", "k", "v").err())
+                assertThat(cluster.ctl(member, "put", "k", "v").err())
                         .as("put at m%d", member)
                         .contains("etcdserver: corrupt cluster");
             }

@@ -1,5 +1,8 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
@@ -61,27 +65,27 @@ class DiagnosisTest {
     @TempDir
     Path directory;
 
-    private Group bootstrapWithPriority(List<String> flags) {
-        return Group.bootstrap(
+    private LocalCluster bootstrapWithPriority(List<String> flags) {
+        return LocalCluster.bootstrap(
                 directory,
                 flags,
                 member -> member.withFailPoints().through("nice", "-n", "-15"),
-                Group.ours(),
-                Group.ours(),
-                Group.ours());
+                ours(),
+                ours(),
+                ours());
     }
 
     /** The kinds of all warnings and critical findings. */
-    private static List<String> alarms(Group group) {
-        return ALARM.matcher(doctor(group).out())
+    private static List<String> alarms(LocalCluster cluster) {
+        return ALARM.matcher(doctor(cluster).out())
                 .results()
                 .map(alarm -> alarm.group(2))
                 .toList();
     }
 
-    private static Command.Result doctor(Group group, String... more) {
+    private static Command.Result doctor(LocalCluster cluster, String... more) {
         return Etcdutl.ours(Stream.concat(
-                        Stream.of("doctor", "--endpoints=" + String.join(",", group.targets())), Stream.of(more))
+                        Stream.of("doctor", "--endpoints=" + String.join(",", cluster.targets())), Stream.of(more))
                 .toArray(String[]::new));
     }
 
@@ -98,26 +102,26 @@ class DiagnosisTest {
         }
     }
 
-    private void awaitFinding(Group group, int exit, String... texts) {
+    private void awaitFinding(LocalCluster cluster, int exit, String... texts) {
         soon(() -> {
-            Command.Result result = doctor(group);
+            Command.Result result = doctor(cluster);
             assertThat(result.out()).containsSubsequence(texts);
             assertThat(result.exit()).as(result.out()).isEqualTo(exit);
         });
-        afterFinding(group);
+        afterFinding(cluster);
     }
 
     /** Runs while the fault that the doctor has just named lasts. */
-    void afterFinding(Group group) {}
+    void afterFinding(LocalCluster cluster) {}
 
-    private static <R> R ask(Group group, int member, Function<AdminGrpc.AdminBlockingStub, R> call) {
+    private static <R> R ask(LocalCluster cluster, int member, Function<AdminGrpc.AdminBlockingStub, R> call) {
         return call.apply(
-                AdminGrpc.newBlockingStub(group.client(member).channel()).withDeadlineAfter(Group.LIMIT));
+                AdminGrpc.newBlockingStub(cluster.client(member).channel()).withDeadlineAfter(LIMIT));
     }
 
     /** The newest first. */
-    private static List<String> events(Group group) {
-        return ask(group, 0, admin -> admin.events(NoArguments.getDefaultInstance())).getEventsList().stream()
+    private static List<String> events(LocalCluster cluster) {
+        return ask(cluster, 0, admin -> admin.events(NoArguments.getDefaultInstance())).getEventsList().stream()
                 .map(ClusterEvent::getText)
                 .toList();
     }
@@ -125,21 +129,21 @@ class DiagnosisTest {
     /** The pages of etcd's database have no checksums, so a peer URL can be changed in one member alone. */
     @Test
     void shouldFindAMemberOfEtcdWithAnotherMembership() throws IOException {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.real())) {
-            group.changeUntilDone("member", "add", "m2", "--learner", "--peer-urls=http://127.0.0.201:1");
-            group.ctlUntilDone(1, "put", "k", "v");
-            String endpoint = "--endpoints=" + group.member(0).target();
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), real())) {
+            cluster.changeUntilDone("member", "add", "m2", "--learner", "--peer-urls=http://127.0.0.201:1");
+            cluster.ctlUntilDone(1, "put", "k", "v");
+            String endpoint = "--endpoints=" + cluster.member(0).target();
             assertThat(Command.etcdutl("doctor", endpoint).out())
                     .contains("never started")
                     .doesNotContain("different-memberships");
 
-            group.member(1).terminate(Group.LIMIT);
-            Path database = group.member(1).dataDirectory().resolve("member/snap/db");
+            cluster.member(1).terminate(LIMIT);
+            Path database = cluster.member(1).dataDirectory().resolve("member/snap/db");
             String bytes = Files.readString(database, StandardCharsets.ISO_8859_1);
             Files.writeString(database, bytes.replace("127.0.0.201:1", "127.0.0.202:1"), StandardCharsets.ISO_8859_1);
-            group.start(1);
+            cluster.start(1);
 
-            await().atMost(Group.LIMIT)
+            await().atMost(LIMIT)
                     .untilAsserted(
                             () -> assertThat(Command.etcdutl("doctor", endpoint).out())
                                     .containsPattern("CRITICAL: .*different-memberships")
@@ -150,49 +154,49 @@ class DiagnosisTest {
 
     @Test
     void shouldNameSlowStuckAndDeadMembersAndALostQuorum() throws Exception {
-        try (Group group = bootstrapWithPriority(List.of())) {
-            group.makeLeader(0);
-            soon(() -> assertThat(doctor(group).success()).containsSubsequence("m0", "leader", "healthy"));
+        try (LocalCluster cluster = bootstrapWithPriority(List.of())) {
+            cluster.makeLeader(0);
+            soon(() -> assertThat(doctor(cluster).success()).containsSubsequence("m0", "leader", "healthy"));
 
-            FailPointControl.set(group.member(1), "walBeforeSync", "sleep(\"150ms\")");
-            FailPointControl.set(group.member(2), "beforeApplyOneEntryNormal", "sleep(\"1s\")");
+            FailPointControl.set(cluster.member(1), "walBeforeSync", "sleep(\"150ms\")");
+            FailPointControl.set(cluster.member(2), "beforeApplyOneEntryNormal", "sleep(\"1s\")");
             // m2 applies one entry a second, so these writes make it lag for half a minute.
-            group.client(0).putMany("backlog", 30);
+            cluster.client(0).putMany("backlog", 30);
             soon(() -> {
-                group.client(0).putMany("k", 6, 1);
-                assertThat(doctor(group).out())
+                cluster.client(0).putMany("k", 6, 1);
+                assertThat(doctor(cluster).out())
                         .containsSubsequence("The disk of m1 is slow", "p50 ", "#slow-disk", "m2 is behind");
             });
-            afterFinding(group);
-            FailPointControl.switchOff(group.member(1), "walBeforeSync");
-            FailPointControl.set(group.member(2), "beforeApplyOneEntryNormal", "sleep(\"1h\")");
-            group.client(0).put("k", "v", 0);
-            awaitFinding(group, 2, "m2 is stuck", "etcd-apply has made no progress", "#member-down");
+            afterFinding(cluster);
+            FailPointControl.switchOff(cluster.member(1), "walBeforeSync");
+            FailPointControl.set(cluster.member(2), "beforeApplyOneEntryNormal", "sleep(\"1h\")");
+            cluster.client(0).put("k", "v");
+            awaitFinding(cluster, 2, "m2 is stuck", "etcd-apply has made no progress", "#member-down");
 
-            group.member(2).kill();
-            awaitFinding(group, 2, "m2 is down", "refused", "if one more voter fails");
-            assertThat(doctor(group).out()).doesNotContain("(..)");
+            cluster.member(2).kill();
+            awaitFinding(cluster, 2, "m2 is down", "refused", "if one more voter fails");
+            assertThat(doctor(cluster).out()).doesNotContain("(..)");
             for (int leader : new int[] {1, 0, 1, 0}) {
-                group.makeLeader(leader);
+                cluster.makeLeader(leader);
             }
-            assertThat(doctor(group).out()).as("planned hand-overs").doesNotContain("[frequent-elections]");
-            soon(() -> assertThat(events(group)).anyMatch(text -> text.startsWith("m0 leads in term")));
+            assertThat(doctor(cluster).out()).as("planned hand-overs").doesNotContain("[frequent-elections]");
+            soon(() -> assertThat(events(cluster)).anyMatch(text -> text.startsWith("m0 leads in term")));
 
-            group.signal(1, "STOP");
-            assertThat(group.ctl(0, "--command-timeout=2s", "put", "a", "b").exit())
+            cluster.signal(1, "STOP");
+            assertThat(cluster.ctl(0, "--command-timeout=2s", "put", "a", "b").exit())
                     .isNotZero();
-            awaitFinding(group, 3, "the quorum is lost", "1 of 3 voters", "#lost-quorum", "m1 is stuck", "frozen");
-            group.member(1).kill();
-            assertHistory(group);
-            assertDiagnosisOfAMemberThatCannotStart(group);
+            awaitFinding(cluster, 3, "the quorum is lost", "1 of 3 voters", "#lost-quorum", "m1 is stuck", "frozen");
+            cluster.member(1).kill();
+            assertHistory(cluster);
+            assertDiagnosisOfAMemberThatCannotStart(cluster);
         }
     }
 
-    private static void assertHistory(Group group) {
-        assertThat(events(group))
+    private static void assertHistory(LocalCluster cluster) {
+        assertThat(events(cluster))
                 .containsSubsequence("m0 is no longer the leader", "Lost contact with m2", "m0 started");
         soon(() -> assertThat(
-                        ask(group, 0, admin -> admin.timeline(TimelineRequest.getDefaultInstance()))
+                        ask(cluster, 0, admin -> admin.timeline(TimelineRequest.getDefaultInstance()))
                                 .getMembersList()
                                 .stream()
                                 .flatMap(member -> member.getSamplesList().stream()))
@@ -202,29 +206,29 @@ class DiagnosisTest {
     }
 
     /** A member that starts without a quorum serves no client, except the doctor. */
-    private void assertDiagnosisOfAMemberThatCannotStart(Group group) {
-        group.member(0).kill();
-        awaitFinding(group, 3, "No endpoint responds", group.member(0).target(), "/diagnosis");
+    private void assertDiagnosisOfAMemberThatCannotStart(LocalCluster cluster) {
+        cluster.member(0).kill();
+        awaitFinding(cluster, 3, "No endpoint responds", cluster.member(0).target(), "/diagnosis");
         String url = "http://127.0.0.1:" + Ports.next();
         Command waiting = Command.start(List.of(
-                Group.ours().toString(),
+                ours().toString(),
                 "--name=m0",
-                "--data-dir=" + group.member(0).dataDirectory(),
-                "--listen-peer-urls=" + group.member(0).peerUrl(),
-                "--initial-advertise-peer-urls=" + group.member(0).peerUrl(),
-                "--listen-client-urls=" + group.member(0).clientUrl(),
-                "--advertise-client-urls=" + group.member(0).clientUrl(),
+                "--data-dir=" + cluster.member(0).dataDirectory(),
+                "--listen-peer-urls=" + cluster.member(0).peerUrl(),
+                "--initial-advertise-peer-urls=" + cluster.member(0).peerUrl(),
+                "--listen-client-urls=" + cluster.member(0).clientUrl(),
+                "--advertise-client-urls=" + cluster.member(0).clientUrl(),
                 "--listen-metrics-urls=" + url));
         try {
-            await().atMost(Group.LIMIT).ignoreExceptions().untilAsserted(() -> {
+            await().atMost(LIMIT).ignoreExceptions().untilAsserted(() -> {
                 try (InputStream page = URI.create(url + "/diagnosis").toURL().openStream()) {
                     assertThat(page).asString(StandardCharsets.UTF_8).contains("the quorum is lost");
                 }
             });
-            await().atMost(Group.LIMIT)
+            await().atMost(LIMIT)
                     .untilAsserted(() -> assertThat(
-                                    doctor(group, "--command-timeout=3s").out())
-                            .contains("the quorum is lost", group.member(0).target() + " serves no clients yet"));
+                                    doctor(cluster, "--command-timeout=3s").out())
+                            .contains("the quorum is lost", cluster.member(0).target() + " serves no clients yet"));
         } finally {
             waiting.kill();
         }
@@ -235,74 +239,75 @@ class DiagnosisTest {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         List<String> flags = List.of(
                 "--quota-backend-bytes=4000000", "--bcrypt-cost=4", "--backup-dir=" + backups, "--backup-interval=1s");
-        try (Group group = bootstrapWithPriority(flags)) {
-            group.makeLeader(0);
-            group.client(1).putMany("/app/small/", 1500, 20);
-            awaitFinding(group, 0, "[no-compaction]");
-            assertThat(doctor(group).out()).as("load without a symptom").doesNotContain("[heavy-clients]");
-            assertWatchersAreCounted(group);
+        try (LocalCluster cluster = bootstrapWithPriority(flags)) {
+            cluster.makeLeader(0);
+            cluster.client(1).putMany("/app/small/", 1500, 20);
+            awaitFinding(cluster, 0, "[no-compaction]");
+            assertThat(doctor(cluster).out()).as("load without a symptom").doesNotContain("[heavy-clients]");
+            assertWatchersAreCounted(cluster);
 
             Files.move(backups, directory.resolve("unmounted"));
             Files.createFile(backups);
-            awaitFinding(group, 2, "[stale-backups]", "the last attempt of m0 has failed");
+            awaitFinding(cluster, 2, "[stale-backups]", "the last attempt of m0 has failed");
 
-            fill(group);
-            awaitFinding(group, 2, "[low-space]", "/app/jobs/: 100 kB in 1 key,", "MB of history");
-            await().atMost(Group.LIMIT)
-                    .until(() ->
-                            group.ctl(1, "put", "/app/jobs/state", VALUE).err().contains("space exceeded"));
-            awaitFinding(group, 3, "NOSPACE alarm", "the alarm names m1", "/app/jobs/", "#nospace");
-            assertThat(alarms(group)).containsOnly("nospace", "stale-backups", "no-compaction");
+            fill(cluster);
+            awaitFinding(cluster, 2, "[low-space]", "/app/jobs/: 100 kB in 1 key,", "MB of history");
+            await().atMost(LIMIT)
+                    .until(() -> cluster.ctl(1, "put", "/app/jobs/state", VALUE)
+                            .err()
+                            .contains("space exceeded"));
+            awaitFinding(cluster, 3, "NOSPACE alarm", "the alarm names m1", "/app/jobs/", "#nospace");
+            assertThat(alarms(cluster)).containsOnly("nospace", "stale-backups", "no-compaction");
 
-            group.client(1).compact(group.client(1).revision());
+            cluster.client(1).compact(cluster.client(1).revision());
             await("the follower disarms its alarm")
-                    .atMost(Group.LIMIT)
-                    .until(() -> group.client(0).alarms().isEmpty());
-            assertThat(group.member(1).log()).contains("disarming NOSPACE alarm");
+                    .atMost(LIMIT)
+                    .until(() -> cluster.client(0).alarms().isEmpty());
+            assertThat(cluster.member(1).log()).contains("disarming NOSPACE alarm");
 
-            fill(group);
-            assertDetailDependsOnTheLogin(group);
+            fill(cluster);
+            assertDetailDependsOnTheLogin(cluster);
         }
     }
 
     /** Up to nine tenths of the quota, with the history of one key. */
-    private static void fill(Group group) {
-        while (group.client(1).status().getDbSizeInUse() < 3_500_000) {
-            group.client(1).put("/app/jobs/state", VALUE, 0);
+    private static void fill(LocalCluster cluster) {
+        while (cluster.client(1).status().getDbSizeInUse() < 3_500_000) {
+            cluster.client(1).put("/app/jobs/state", VALUE);
         }
     }
 
-    private void assertWatchersAreCounted(Group group) {
-        Command watch = Command.start(Command.etcdctl(group.member(2), "watch", "/app/", "--rev=1000000"));
-        Supplier<ClientLoad> total = () -> ask(group, 0, admin -> admin.clients(NoArguments.getDefaultInstance()))
+    private void assertWatchersAreCounted(LocalCluster cluster) {
+        Command watch = Command.start(Command.etcdctl(cluster.member(2), "watch", "/app/", "--rev=1000000"));
+        Supplier<ClientLoad> total = () -> ask(cluster, 0, admin -> admin.clients(NoArguments.getDefaultInstance()))
                 .getTotal();
         try {
             soon(() -> assertThat(total.get().getWatchers()).isOne());
-            awaitFinding(group, 2, "[future-watches]", "watches from 1000000");
+            awaitFinding(cluster, 2, "[future-watches]", "watches from 1000000");
         } finally {
             watch.kill();
         }
         soon(() -> assertThat(total.get().getWatchers()).isZero());
     }
 
-    private void assertDetailDependsOnTheLogin(Group group) {
-        group.ctlUntilDone(0, "user", "add", "root:secret");
-        group.ctlUntilDone(0, "user", "add", "tenant:secret");
-        group.ctlUntilDone(0, "auth", "enable");
-        soon(() -> assertThat(doctor(group, "--user=root:secret").out()).contains("[low-space]", "/app/jobs/"));
-        group.ctlUntilDone(1, "--user=root:secret", "get", "any");
-        group.ctlUntilDone(2, "--user=root:secret", "get", "any");
-        assertThat(doctor(group, "--user=tenant:secret").out())
+    private void assertDetailDependsOnTheLogin(LocalCluster cluster) {
+        cluster.ctlUntilDone(0, "user", "add", "root:secret");
+        cluster.ctlUntilDone(0, "user", "add", "tenant:secret");
+        cluster.ctlUntilDone(0, "auth", "enable");
+        soon(() -> assertThat(doctor(cluster, "--user=root:secret").out()).contains("[low-space]", "/app/jobs/"));
+        cluster.ctlUntilDone(1, "--user=root:secret", "get", "any");
+        cluster.ctlUntilDone(2, "--user=root:secret", "get", "any");
+        assertThat(doctor(cluster, "--user=tenant:secret").out())
                 .contains("[low-space]", "m1")
                 .doesNotContain("/app", "[heavy-clients]");
-        assertThat(doctor(group, "--user=root:wrong").exit()).isOne();
-        assertThatThrownBy(() -> ask(group, 0, admin -> admin.clients(NoArguments.getDefaultInstance())))
+        assertThat(doctor(cluster, "--user=root:wrong").exit()).isOne();
+        assertThatThrownBy(() -> ask(cluster, 0, admin -> admin.clients(NoArguments.getDefaultInstance())))
                 .hasMessageContaining("user name is empty");
 
-        group.member(1).kill();
-        group.member(2).kill();
-        awaitFinding(group, 3, "the quorum is lost", "Without a login");
-        Command.Result result = doctor(group, "--user=root:secret", "--write-out=json");
+        cluster.member(1).kill();
+        cluster.member(2).kill();
+        awaitFinding(cluster, 3, "the quorum is lost", "Without a login");
+        Command.Result result = doctor(cluster, "--user=root:secret", "--write-out=json");
         assertThat(result.err()).contains("a login needs a leader");
         // Findings repeat the endpoints that the caller has named.
         String told = result.out().replaceAll("(The endpoint|dial tcp) \\S+", "");
@@ -321,26 +326,22 @@ class DiagnosisTest {
     @Tag("long")
     @Tag("faults")
     void shouldNameAMemberUnderRepair() {
-        try (Group group = Group.bootstrap(
-                directory,
-                List.of("--auto-repair", "--repair-empty-data-dir"),
-                Group.ours(),
-                Group.ours(),
-                Group.ours())) {
-            group.makeLeader(0);
-            ServerProcess emptied = group.member(2);
+        try (LocalCluster cluster = LocalCluster.bootstrap(
+                directory, List.of("--auto-repair", "--repair-empty-data-dir"), ours(), ours(), ours())) {
+            cluster.makeLeader(0);
+            ServerProcess emptied = cluster.member(2);
             emptied.kill();
             emptied.withoutData().startWith("repairBeforeJoin=sleep(\"1h\")");
-            CompletableFuture<?> start = CompletableFuture.runAsync(() -> emptied.tryStart(Group.LIMIT));
-            await().atMost(Group.LIMIT)
-                    .until(() -> group.ctl(0, "member", "list").out().contains("unstarted"));
-            awaitFinding(group, 2, "m2 is under repair", "#damaged-member");
+            CompletableFuture<?> start = CompletableFuture.runAsync(() -> emptied.tryStart(LIMIT));
+            await().atMost(LIMIT)
+                    .until(() -> cluster.ctl(0, "member", "list").out().contains("unstarted"));
+            awaitFinding(cluster, 2, "m2 is under repair", "#damaged-member");
             emptied.kill();
             start.join();
 
             emptied.startWith("").start();
-            await().atMost(Group.LIMIT)
-                    .untilAsserted(() -> assertThat(events(group))
+            await().atMost(LIMIT)
+                    .untilAsserted(() -> assertThat(events(cluster))
                             .containsSubsequence(
                                     "m2 is repaired and votes again",
                                     "m2 was added as a learner by a repair",
@@ -363,7 +364,7 @@ class DiagnosisTest {
                                                 "sh",
                                                 "-c",
                                                 mount + "8k tmpfs " + audit),
-                                        Group.LIMIT)
+                                        LIMIT)
                                 .exit()
                         == 0,
                 "Skipped: needs a mount namespace");
@@ -371,12 +372,12 @@ class DiagnosisTest {
         Path key = directory.resolve("server.key");
         Authority.write(new Authority().client("soon", Instant.now().plus(Duration.ofMinutes(30))), certificate, key);
 
-        try (Group group = Group.bootstrap(directory)) {
-            group.prepare(Group.ours());
-            group.prepare(Group.ours());
-            group.prepare(Group.real());
-            Path data = Files.createDirectories(group.member(0).dataDirectory());
-            group.member(0)
+        try (LocalCluster cluster = LocalCluster.empty(directory)) {
+            cluster.prepare(ours());
+            cluster.prepare(ours());
+            cluster.prepare(real());
+            Path data = Files.createDirectories(cluster.member(0).dataDirectory());
+            cluster.member(0)
                     .through(
                             "unshare",
                             "--map-root-user",
@@ -385,19 +386,19 @@ class DiagnosisTest {
                             "-c",
                             mount + "8k tmpfs " + audit + " && " + mount + "110m tmpfs " + data + " && exec \"$@\"",
                             "-")
-                    .withFlags(group.flags(0, "new", "--audit-log=" + audit.resolve("audit.log"), "--audit-sync"));
-            group.member(1)
-                    .withFlags(group.flags(
+                    .withFlags(cluster.flags(0, "new", "--audit-log=" + audit.resolve("audit.log"), "--audit-sync"));
+            cluster.member(1)
+                    .withFlags(cluster.flags(
                             1,
                             "new",
                             "--listen-metrics-urls=https://127.0.0.1:" + Ports.next(),
                             "--cert-file=" + certificate,
                             "--key-file=" + key));
-            group.member(2).withFlags(group.flags(2, "new"));
-            group.start(0, 1, 2);
-            group.makeLeader(2);
+            cluster.member(2).withFlags(cluster.flags(2, "new"));
+            cluster.start(0, 1, 2);
+            cluster.makeLeader(2);
             awaitFinding(
-                    group,
+                    cluster,
                     3,
                     "The disk of m0 has little space left",
                     "--cert-file (CN=soon) expires in ",
@@ -405,37 +406,37 @@ class DiagnosisTest {
                     "leader",
                     "unknown");
 
-            await().atMost(Group.LIMIT)
-                    .until(() -> group.ctl(0, "--command-timeout=1s", "put", "k".repeat(1000), "v")
+            await().atMost(LIMIT)
+                    .until(() -> cluster.ctl(0, "--command-timeout=1s", "put", "k".repeat(1000), "v")
                                     .exit()
                             != 0);
             soon(() -> assertThat(Etcdutl.ours(
-                                    "doctor", "--endpoints=" + group.member(0).target())
+                                    "doctor", "--endpoints=" + cluster.member(0).target())
                             .out())
                     .contains("The audit of m0 is failing", "#failing-audit"));
-            afterFinding(group);
+            afterFinding(cluster);
 
-            var ignored = MaintenanceGrpc.newBlockingStub(group.client(1).channel())
+            var ignored = MaintenanceGrpc.newBlockingStub(cluster.client(1).channel())
                     .alarm(AlarmRequest.newBuilder()
                             .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                             .setAlarm(AlarmType.CORRUPT)
-                            .setMemberID(group.client(2).status().getHeader().getMemberId())
+                            .setMemberID(cluster.client(2).status().getHeader().getMemberId())
                             .build());
-            awaitFinding(group, 3, "CORRUPT alarm", "the alarm names m2");
+            awaitFinding(cluster, 3, "CORRUPT alarm", "the alarm names m2");
 
             Command.Result ofEtcd =
-                    Etcdutl.ours("doctor", "--endpoints=" + group.member(2).target());
+                    Etcdutl.ours("doctor", "--endpoints=" + cluster.member(2).target());
             assertThat(ofEtcd.exit()).isOne();
             assertThat(ofEtcd.err()).contains("the endpoint is etcd");
-            assertThat(doctor(group, "--command-timeout=0").exit()).isOne();
-            group.signal(2, "STOP");
-            awaitFinding(group, 3, "m2 is stuck");
+            assertThat(doctor(cluster, "--command-timeout=0").exit()).isOne();
+            cluster.signal(2, "STOP");
+            awaitFinding(cluster, 3, "m2 is stuck");
 
-            group.member(0).kill();
-            group.member(1).kill();
-            group.signal(2, "CONT");
-            awaitFinding(group, 3, "No leader", group.member(2).target() + " knows none", "connection refused");
-            assertThat(doctor(group).out()).doesNotContain("(..)");
+            cluster.member(0).kill();
+            cluster.member(1).kill();
+            cluster.signal(2, "CONT");
+            awaitFinding(cluster, 3, "No leader", cluster.member(2).target() + " knows none", "connection refused");
+            assertThat(doctor(cluster).out()).doesNotContain("(..)");
         }
     }
 }

@@ -1,11 +1,16 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.files.Directories;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.crash.DataFiles;
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -23,52 +28,53 @@ class DifferentDataTest {
     @TempDir
     Path directory;
 
-    private static String doctor(Group group) {
-        return Etcdutl.ours("doctor", "--endpoints=" + String.join(",", group.targets()))
+    private static String doctor(LocalCluster cluster) {
+        return Etcdutl.ours("doctor", "--endpoints=" + String.join(",", cluster.targets()))
                 .out();
     }
 
     private static void assertExits(ServerProcess member, String reason) {
-        assertThat(member.tryStart(Group.LIMIT)).isNotNull();
-        assertThat(member.awaitEnd(Group.LIMIT)).isEqualTo(1);
+        assertThat(member.tryStart(LIMIT)).isNotNull();
+        assertThat(member.awaitEnd(LIMIT)).isEqualTo(1);
         assertThat(member.logTail()).contains(reason, "runbooks.md#different-data");
     }
 
     @Test
     @MostlyWaits
     void shouldStopAndKeepTheOnlyMemberWithTheWritesThatTwoOldVolumesLack() throws IOException {
-        try (Group group =
-                Group.bootstrap(directory, List.of("--auto-repair"), Group.ours(), Group.ours(), Group.ours())) {
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of("--auto-repair"), ours(), ours(), ours())) {
             for (int member = 0; member < 2; member++) {
-                LostDirectoryTest.awaitAccepted(group.member(member));
+                LostDirectoryTest.awaitAccepted(cluster.member(member));
             }
             for (int member = 0; member < 2; member++) {
-                group.member(member).kill();
-                DataFiles.copy(group.member(member).dataDirectory(), directory.resolve("copy" + member));
+                cluster.member(member).kill();
+                DataFiles.copy(cluster.member(member).dataDirectory(), directory.resolve("copy" + member));
             }
-            group.start(0, 1);
+            cluster.start(0, 1);
             for (int key = 0; key < 5; key++) {
-                group.client(2).put("acknowledged/" + key, "value", 0);
+                cluster.client(2).put("acknowledged/" + key, "value");
             }
-            group.member(2).terminate(Group.LIMIT);
+            cluster.member(2).terminate(LIMIT);
             for (int member = 0; member < 2; member++) {
-                group.member(member).kill();
-                Directories.deleteTree(group.member(member).dataDirectory());
+                cluster.member(member).kill();
+                Directories.deleteTree(cluster.member(member).dataDirectory());
                 Files.move(
-                        directory.resolve("copy" + member), group.member(member).dataDirectory());
+                        directory.resolve("copy" + member),
+                        cluster.member(member).dataDirectory());
             }
-            group.start(0, 1);
-            group.client(0).put("later", "value", 0);
+            cluster.start(0, 1);
+            cluster.client(0).put("later", "value");
 
-            assertExits(group.member(2), "its history differs");
-            assertThat(group.member(2).logTail()).contains("It has 5 keys", "has 1 keys");
-            assertThat(group.member(2).dataDirectory().resolve("member/set-aside"))
+            assertExits(cluster.member(2), "its history differs");
+            assertThat(cluster.member(2).logTail()).contains("It has 5 keys", "has 1 keys");
+            assertThat(cluster.member(2).dataDirectory().resolve("member/set-aside"))
                     .doesNotExist();
-            assertThat(group.member(0).page("/metrics")).contains("cairn_history_differing_peers 1");
-            assertThat(doctor(group))
+            assertThat(cluster.member(0).page("/metrics")).contains("cairn_history_differing_peers 1");
+            assertThat(doctor(cluster))
                     .contains("[different-data]", "different histories")
                     .containsPattern("m2 has revision \\d+ with 5 keys");
-            group.client(1).put("still", "served", 0);
+            cluster.client(1).put("still", "served");
         }
     }
 
@@ -76,25 +82,26 @@ class DifferentDataTest {
     @Test
     @MostlyWaits
     void shouldServeNothingAndSayWhyIfNoMajorityAgrees() throws IOException {
-        try (Group group = Group.bootstrap(directory, Group.real(), Group.real())) {
-            group.client(0).put("owner", "value-one", 0);
-            group.awaitEqualStores();
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real(), real())) {
+            cluster.client(0).put("owner", "value-one");
+            cluster.awaitEqualStores();
             for (int member = 0; member < 2; member++) {
-                group.member(member).terminate(Group.LIMIT);
-                group.member(member).withProgram(Group.ours());
+                cluster.member(member).terminate(LIMIT);
+                cluster.member(member).withProgram(ours());
             }
-            Path database = group.member(1).dataDirectory().resolve("member/snap/db");
+            Path database = cluster.member(1).dataDirectory().resolve("member/snap/db");
             String bytes = Files.readString(database, StandardCharsets.ISO_8859_1);
             Files.writeString(database, bytes.replace("value-one", "value-two"), StandardCharsets.ISO_8859_1);
             for (int member = 0; member < 2; member++) {
-                group.member(member).startInBackground(Group.LIMIT);
+                cluster.member(member).startInBackground(LIMIT);
             }
 
-            await().atMost(Group.LIMIT)
-                    .untilAsserted(() -> assertThat(doctor(group)).contains("[different-data]", "have different data"));
+            await().atMost(LIMIT)
+                    .untilAsserted(
+                            () -> assertThat(doctor(cluster)).contains("[different-data]", "have different data"));
             for (int member = 0; member < 2; member++) {
-                assertThat(group.member(member).isRunning()).isTrue();
-                assertThat(group.ctl(member, "get", "owner", "--consistency=s", "--command-timeout=1s")
+                assertThat(cluster.member(member).isRunning()).isTrue();
+                assertThat(cluster.ctl(member, "get", "owner", "--consistency=s", "--command-timeout=1s")
                                 .out())
                         .doesNotContain("value");
             }
@@ -105,26 +112,26 @@ class DifferentDataTest {
     @MostlyWaits
     void shouldFindTheSameDataInAStoreFromEtcdAndInOneThatHasAppliedTheLog() {
         List<String> flags = List.of("--snapshot-count=10", "--snapshot-catchup-entries=5");
-        try (Group group = Group.bootstrap(directory, flags, Group.real(), Group.ours(), Group.ours())) {
-            group.makeLeader(0);
-            group.member(2).terminate(Group.LIMIT);
-            Client client = group.client(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, real(), ours(), ours())) {
+            cluster.makeLeader(0);
+            cluster.member(2).terminate(LIMIT);
+            StubClient client = cluster.client(0);
             client.put("leased", "value", client.grant(600));
-            group.ctlUntilDone(0, "role", "add", "reader");
-            group.ctlUntilDone(0, "role", "grant-permission", "reader", "read", "a", "z");
-            group.ctlUntilDone(0, "user", "add", "app:secret");
-            group.ctlUntilDone(0, "user", "grant-role", "app", "reader");
+            cluster.ctlUntilDone(0, "role", "add", "reader");
+            cluster.ctlUntilDone(0, "role", "grant-permission", "reader", "read", "a", "z");
+            cluster.ctlUntilDone(0, "user", "add", "app:secret");
+            cluster.ctlUntilDone(0, "user", "grant-role", "app", "reader");
             for (int i = 0; i < 40; i++) {
-                client.put("k" + i % 7, "v" + i, 0);
+                client.put("k" + i % 7, "v" + i);
             }
             client.delete("k1", "");
             client.compact(client.revision());
-            group.start(2);
+            cluster.start(2);
 
-            assertThat(group.member(0).log()).contains("sending merged snapshot");
+            assertThat(cluster.member(0).log()).contains("sending merged snapshot");
             for (int member = 1; member < 3; member++) {
-                ServerProcess ours = group.member(member);
-                ours.await("a match", Group.LIMIT, () -> ours.page("/metrics").contains("history_matching_peers 1"));
+                ServerProcess ours = cluster.member(member);
+                ours.await("a match", LIMIT, () -> ours.page("/metrics").contains("history_matching_peers 1"));
                 assertThat(ours.page("/metrics")).contains("cairn_history_differing_peers 0");
             }
         }

@@ -1,7 +1,10 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.proto.etcdserverpb.HashRequest;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
@@ -24,10 +27,10 @@ class DifferentSettingsTest {
     @Test
     @MostlyWaits
     void shouldStoreTheSame() {
-        try (Group group =
-                Group.unstarted(directory, List.of("--strict-reconfig-check=false"), Group.ours(), Group.ours())) {
-            group.member(1)
-                    .withFlags(group.flags(
+        try (LocalCluster cluster =
+                LocalCluster.unstarted(directory, List.of("--strict-reconfig-check=false"), ours(), ours())) {
+            cluster.member(1)
+                    .withFlags(cluster.flags(
                             1,
                             "new",
                             "--strict-reconfig-check=false",
@@ -35,26 +38,26 @@ class DifferentSettingsTest {
                             "--election-timeout=40000",
                             "--bcrypt-cost=4",
                             "--feature-gates=LeaseCheckpoint=true"));
-            group.start(0, 1);
+            cluster.start(0, 1);
 
             // The minimum TTL is one and a half election timeouts.
-            long lease = group.client(1).grant(1);
-            assertThat(group.client(0).timeToLive(lease).getGrantedTTL()).isEqualTo(60);
-            group.client(0).grant(59);
-            group.ctl(0, "user", "add", "ada:word").success();
-            group.ctl(1, "user", "add", "bob:word").success();
-            group.changeUntilDone(0, addLearner());
-            assertThat(group.ctl(0, addLearner()).err()).contains("too many learner members");
-            group.changeUntilDone(1, addLearner());
+            long lease = cluster.client(1).grant(1);
+            assertThat(cluster.client(0).timeToLive(lease).getGrantedTTL()).isEqualTo(60);
+            cluster.client(0).grant(59);
+            cluster.ctl(0, "user", "add", "ada:word").success();
+            cluster.ctl(1, "user", "add", "bob:word").success();
+            cluster.changeUntilDone(0, addLearner());
+            assertThat(cluster.ctl(0, addLearner()).err()).contains("too many learner members");
+            cluster.changeUntilDone(1, addLearner());
 
-            String members = group.ctlUntilDone(1, "member", "list");
+            String members = cluster.ctlUntilDone(1, "member", "list");
             assertThat(members.lines()).hasSize(4);
-            assertThat(group.ctlUntilDone(0, "member", "list")).isEqualTo(members);
-            group.member(0).await("equal stores", Group.LIMIT, () -> hash(group, 0) == hash(group, 1));
+            assertThat(cluster.ctlUntilDone(0, "member", "list")).isEqualTo(members);
+            cluster.member(0).await("equal stores", LIMIT, () -> hash(cluster, 0) == hash(cluster, 1));
 
             // The cluster has more learners than this member would have added.
-            group.member(0).kill();
-            group.member(0).start();
+            cluster.member(0).kill();
+            cluster.member(0).start();
         }
     }
 
@@ -62,8 +65,8 @@ class DifferentSettingsTest {
         return new String[] {"member", "add", "learner", "--learner", "--peer-urls=http://127.0.0.1:" + Ports.next()};
     }
 
-    private static int hash(Group group, int member) {
-        return MaintenanceGrpc.newBlockingStub(group.client(member).channel())
+    private static int hash(LocalCluster cluster, int member) {
+        return MaintenanceGrpc.newBlockingStub(cluster.client(member).channel())
                 .hash(HashRequest.getDefaultInstance())
                 .getHash();
     }

@@ -1,9 +1,14 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
@@ -25,8 +30,8 @@ class DoctorIncidentsTest {
     @TempDir
     Path directory;
 
-    private static String doctor(Group group) {
-        return Etcdutl.ours("doctor", "--endpoints=" + String.join(",", group.targets()))
+    private static String doctor(LocalCluster cluster) {
+        return Etcdutl.ours("doctor", "--endpoints=" + String.join(",", cluster.targets()))
                 .out();
     }
 
@@ -42,12 +47,12 @@ class DoctorIncidentsTest {
         List<String> clients = List.of("https://127.0.0.2:" + Ports.next(), "https://127.0.0.3:" + Ports.next());
         List<Command> members = List.of(start(0, peers, clients), start(1, peers, clients));
         try {
-            await().atMost(Group.LIMIT.multipliedBy(2))
+            await().atMost(LIMIT.multipliedBy(2))
                     .untilAsserted(() -> assertThat(doctorWithTls("--endpoints=" + String.join(",", clients)))
                             .contains("[refused-certificate]", "serves no clients yet", "not valid for 127.0.0.3")
                             .doesNotContain("[member-down]", "replace"));
             await("the member whose own certificate is refused")
-                    .atMost(Group.LIMIT)
+                    .atMost(LIMIT)
                     .untilAsserted(() -> assertThat(
                                     doctorWithTls("--endpoints=" + clients.get(1), "--insecure-skip-tls-verify"))
                             .contains("[refused-certificate]")
@@ -69,7 +74,7 @@ class DoctorIncidentsTest {
 
     private Command start(int member, List<String> peers, List<String> clients) {
         List<String> command = new ArrayList<>(List.of(
-                Group.ours().toString(),
+                ours().toString(),
                 "--name=m" + member,
                 "--data-dir=" + directory.resolve("m" + member),
                 "--initial-cluster=m0=" + peers.get(0) + ",m1=" + peers.get(1),
@@ -90,13 +95,13 @@ class DoctorIncidentsTest {
     @Tag("long")
     @Tag("faults")
     void shouldFindNoDifferenceDuringWritesCompactionsAndARestartBesideEtcd() {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.real())) {
-            Client client = group.client(2);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), real())) {
+            StubClient client = cluster.client(2);
             AtomicBoolean done = new AtomicBoolean();
             CompletableFuture<Void> load = CompletableFuture.runAsync(
                     () -> {
                         for (int i = 1; !done.get(); i++) {
-                            long revision = client.put("k" + i % 37, "v".repeat(i % 900), 0);
+                            long revision = client.put("k" + i % 37, "v".repeat(i % 900));
                             client.delete("k" + i % 11, "");
                             if (i % 20 == 0) {
                                 client.compact(revision - i % 3);
@@ -105,11 +110,11 @@ class DoctorIncidentsTest {
                     },
                     task -> new Thread(task).start());
             try {
-                assertNoDifferenceFor(group, 600);
-                group.member(1).kill();
-                assertNoDifferenceFor(group, 200);
-                group.start(1);
-                assertNoDifferenceFor(group, 600);
+                assertNoDifferenceFor(cluster, 600);
+                cluster.member(1).kill();
+                assertNoDifferenceFor(cluster, 200);
+                cluster.start(1);
+                assertNoDifferenceFor(cluster, 600);
             } finally {
                 done.set(true);
                 load.join();
@@ -117,13 +122,13 @@ class DoctorIncidentsTest {
         }
     }
 
-    private static void assertNoDifferenceFor(Group group, long revisions) {
-        long end = group.client(0).revision() + revisions;
-        await().atMost(Group.LIMIT).pollInSameThread().until(() -> {
-            assertThat(doctor(group))
+    private static void assertNoDifferenceFor(LocalCluster cluster, long revisions) {
+        long end = cluster.client(0).revision() + revisions;
+        await().atMost(LIMIT).pollInSameThread().until(() -> {
+            assertThat(doctor(cluster))
                     .contains("MEMBER")
                     .doesNotContain("[different-data]", "[failing-clients]", "[split-cluster]");
-            return group.client(0).revision() >= end;
+            return cluster.client(0).revision() >= end;
         });
     }
 }

@@ -1,11 +1,14 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.load.Load;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -14,7 +17,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -84,24 +86,27 @@ class EarlierReleaseTest {
     }
 
     private void moveDataAndReturn(Release release) throws Exception {
-        try (Group group = bootstrap(release)) {
-            long lease = group.client(0).grant(3600);
-            group.client(1).put("leased", "v", lease);
-            group.ctlUntilDone(2, "user", "add", "somebody", "--no-password");
+        try (LocalCluster cluster = bootstrap(release)) {
+            long lease = cluster.client(0).grant(3600);
+            cluster.client(1).put("leased", "v", lease);
+            cluster.ctlUntilDone(2, "user", "add", "somebody", "--no-password");
             moveAndReturn(
-                    group, release, () -> {}, leader -> group.client(leader).putMany("missed-" + leader + "-", MISSED));
+                    cluster,
+                    release,
+                    () -> {},
+                    leader -> cluster.client(leader).putMany("missed-" + leader + "-", MISSED));
             for (int i = 0; i < 3; i++) {
-                group.client(i).put("back-" + i, "v", 0);
-                assertThat(group.client(i).values("missed-", "missed.")).hasSize(2 * MISSED);
-                assertThat(group.client(i).timeToLive(lease).getKeysCount()).isOne();
-                assertThat(group.ctlUntilDone(i, "user", "list")).isEqualTo("somebody\n");
-                assertThat(group.ctlUntilDone(i, "member", "list"))
+                cluster.client(i).put("back-" + i, "v");
+                assertThat(cluster.client(i).values("missed-", "missed.")).hasSize(2 * MISSED);
+                assertThat(cluster.client(i).timeToLive(lease).getKeysCount()).isOne();
+                assertThat(cluster.ctlUntilDone(i, "user", "list")).isEqualTo("somebody\n");
+                assertThat(cluster.ctlUntilDone(i, "member", "list"))
                         .contains(
-                                group.member(0).clientUrl(),
-                                group.member(1).clientUrl(),
-                                group.member(2).clientUrl());
+                                cluster.member(0).clientUrl(),
+                                cluster.member(1).clientUrl(),
+                                cluster.member(2).clientUrl());
             }
-            group.awaitEqualStores();
+            cluster.awaitEqualStores();
         }
     }
 
@@ -112,16 +117,16 @@ class EarlierReleaseTest {
     @Tag("mixes")
     void shouldMoveAndReturnUnderLoad(Release release) throws Exception {
         long seed = Seed.choose();
-        try (Group group = bootstrap(release);
-                Load load = Load.start(group.targets(), seed)) {
-            moveAndReturn(group, release, () -> load.awaitMore(RESPONSES, Group.LIMIT), leader -> {
-                long index = group.client(leader).status().getRaftIndex() + MISSED;
+        try (LocalCluster cluster = bootstrap(release);
+                Load load = Load.start(cluster.targets(), seed)) {
+            moveAndReturn(cluster, release, () -> load.awaitMore(RESPONSES, LIMIT), leader -> {
+                long index = cluster.client(leader).status().getRaftIndex() + MISSED;
                 await("more entries")
-                        .atMost(Group.LIMIT)
-                        .until(() -> group.client(leader).status().getRaftIndex() > index);
+                        .atMost(LIMIT)
+                        .until(() -> cluster.client(leader).status().getRaftIndex() > index);
             });
-            System.out.println(load.finish(Group.LIMIT));
-            group.awaitEqualStores();
+            System.out.println(load.finish(LIMIT));
+            cluster.awaitEqualStores();
         } catch (AssertionError e) {
             throw new AssertionError("the same clients again: -Dcairn.seed=" + seed, e);
         }
@@ -132,17 +137,17 @@ class EarlierReleaseTest {
     @Tag("long")
     @Tag("mixes")
     void shouldDowngradeAClusterThatOurServerBootstrapped() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            group.client(0).put("key", "value", 0);
-            group.ctlUntilDone(0, "downgrade", "enable", "3.6");
-            awaitClusterVersion(group, 0, "3.6");
-            ServerProcess member = group.member(0);
-            member.terminate(Group.LIMIT);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            cluster.client(0).put("key", "value");
+            cluster.ctlUntilDone(0, "downgrade", "enable", "3.6");
+            awaitClusterVersion(cluster, 0, "3.6");
+            ServerProcess member = cluster.member(0);
+            member.terminate(LIMIT);
             export(member, "3.6");
 
             member.withProgram(Release.V36.server()).start();
-            group.ctlUntilDone(0, "member", "add", "late", "--learner", "--peer-urls=http://127.0.0.1:1");
-            assertThat(group.values(0, "key")).containsExactly("value");
+            cluster.ctlUntilDone(0, "member", "add", "late", "--learner", "--peer-urls=http://127.0.0.1:1");
+            assertThat(cluster.values(0, "key")).containsExactly("value");
         }
     }
 
@@ -152,24 +157,20 @@ class EarlierReleaseTest {
     void shouldRefuseKeysOfTheV2ApiUntilTheyAreRemoved() throws Exception {
         Path etcd = Release.V35.server();
         try (ServerProcess server = ServerProcess.start(etcd, directory, "--enable-v2")) {
-            Command.run(Command.etcdctl(server, "put", "key", "value"), Group.LIMIT)
-                    .success();
+            server.ctl("put", "key", "value").success();
             assertThat(v2(server, "PUT")).isEqualTo(201);
-            server.terminate(Group.LIMIT);
+            server.terminate(LIMIT);
 
-            assertThat(server.withProgram(Group.ours()).withFlags().tryStart(Group.LIMIT))
-                    .contains("exit code");
+            assertThat(server.withProgram(ours()).withFlags().tryStart(LIMIT)).contains("exit code");
             assertThat(server.log()).contains("the log contains writes of the v2 API");
 
             server.withProgram(etcd).withFlags("--enable-v2").start();
             assertThat(v2(server, "DELETE")).isEqualTo(200);
-            server.terminate(Group.LIMIT);
+            server.terminate(LIMIT);
             server.withFlags("--snapshot-count=1").start();
-            server.terminate(Group.LIMIT);
-            server.withProgram(Group.ours()).withFlags().start();
-            assertThat(Command.run(Command.etcdctl(server, "get", "key"), Group.LIMIT)
-                            .success())
-                    .contains("value");
+            server.terminate(LIMIT);
+            server.withProgram(ours()).withFlags().start();
+            assertThat(server.ctl("get", "key").success()).contains("value");
         }
     }
 
@@ -183,71 +184,72 @@ class EarlierReleaseTest {
                 .statusCode();
     }
 
-    private Group bootstrap(Release release) {
-        return Group.bootstrap(directory, release.flags(), release.server(), release.server(), release.server());
+    private LocalCluster bootstrap(Release release) {
+        return LocalCluster.bootstrap(directory, release.flags(), release.server(), release.server(), release.server());
     }
 
     /** @param settle runs after each step */
-    private static void moveAndReturn(Group group, Release release, Runnable settle, Writes writes) throws Exception {
-        awaitClusterVersion(group, 0, release.version);
-        takeOver(group, 0);
+    private static void moveAndReturn(LocalCluster cluster, Release release, Runnable settle, Writes writes)
+            throws Exception {
+        awaitClusterVersion(cluster, 0, release.version);
+        takeOver(cluster, 0);
         settle.run();
-        catchUpBySnapshot(group, 1, 0, writes);
+        catchUpBySnapshot(cluster, 1, 0, writes);
         settle.run();
-        catchUpBySnapshot(group, 0, 1, writes);
+        catchUpBySnapshot(cluster, 0, 1, writes);
         settle.run();
 
         // While one member is an etcd, the cluster keeps its version, and the way back needs no downgrade.
-        giveBack(group, 0, release);
+        giveBack(cluster, 0, release);
         settle.run();
         for (int i = 0; i < 3; i++) {
-            takeOver(group, i);
+            takeOver(cluster, i);
             settle.run();
         }
         for (int i = 0; i < 3; i++) {
-            awaitClusterVersion(group, i, "3.7");
+            awaitClusterVersion(cluster, i, "3.7");
         }
 
-        assertThat(group.ctl(0, "downgrade", "enable", "3.5").err()).contains("invalid downgrade target version");
-        group.ctlUntilDone(0, "downgrade", "enable", "3.6");
+        assertThat(cluster.ctl(0, "downgrade", "enable", "3.5").err()).contains("invalid downgrade target version");
+        cluster.ctlUntilDone(0, "downgrade", "enable", "3.6");
         for (int i = 0; i < 3; i++) {
-            awaitClusterVersion(group, i, "3.6");
+            awaitClusterVersion(cluster, i, "3.6");
         }
         for (int i = 0; i < 3; i++) {
-            giveBack(group, i, Release.V36);
+            giveBack(cluster, i, Release.V36);
             settle.run();
         }
     }
 
-    private static void catchUpBySnapshot(Group group, int away, int leader, Writes writes) throws Exception {
-        group.makeLeader(leader);
-        group.member(away).kill();
+    private static void catchUpBySnapshot(LocalCluster cluster, int away, int leader, Writes writes) throws Exception {
+        cluster.makeLeader(leader);
+        cluster.member(away).kill();
         writes.outrunLog(leader);
-        group.start(away);
-        assertThat(group.member(away).log()).contains("receiving database snapshot");
+        cluster.start(away);
+        assertThat(cluster.member(away).log()).contains("receiving database snapshot");
         // A member of etcd 3.5 or 3.6 writes this to the v2 store that it has loaded from the snapshot.
-        group.ctlUntilDone(
+        cluster.ctlUntilDone(
                 leader,
                 "member",
                 "update",
-                group.id(2),
-                "--peer-urls=" + group.member(2).peerUrl());
-        group.ctlUntilDone(away, "get", "any");
+                cluster.id(2),
+                "--peer-urls=" + cluster.member(2).peerUrl());
+        cluster.ctlUntilDone(away, "get", "any");
     }
 
-    private static void takeOver(Group group, int member) {
-        assertThat(group.member(member).terminate(Group.LIMIT)).isIn(0, 143);
-        group.member(member).withProgram(Group.ours()).withFlags(flags(group, member, FLAGS));
-        group.start(member);
-        assertThat(group.member(member).log()).contains("taking over the data directory");
+    private static void takeOver(LocalCluster cluster, int member) {
+        assertThat(cluster.member(member).terminate(LIMIT)).isIn(0, 143);
+        cluster.member(member).withProgram(ours()).withFlags(flags(cluster, member, FLAGS));
+        cluster.start(member);
+        assertThat(cluster.member(member).log()).contains("taking over the data directory");
     }
 
-    private static void giveBack(Group group, int member, Release release) {
-        ServerProcess server = group.member(member);
-        assertThat(server.terminate(Group.LIMIT)).isIn(0, 143);
+    private static void giveBack(LocalCluster cluster, int member, Release release) {
+        ServerProcess server = cluster.member(member);
+        assertThat(server.terminate(LIMIT)).isIn(0, 143);
         export(server, release.version);
-        server.withProgram(release.server()).withFlags(flags(group, member, release.flags()));
-        group.start(member);
+        server.withProgram(release.server()).withFlags(flags(cluster, member, release.flags()));
+        cluster.start(member);
     }
 
     private static void export(ServerProcess server, String version) {
@@ -256,14 +258,12 @@ class EarlierReleaseTest {
                 .contains("The cluster version is " + version + ";");
     }
 
-    private static String[] flags(Group group, int member, List<String> more) {
-        return group.flags(member, "existing", more.toArray(String[]::new));
+    private static String[] flags(LocalCluster cluster, int member, List<String> more) {
+        return cluster.flags(member, "existing", more.toArray(String[]::new));
     }
 
-    private static void awaitClusterVersion(Group group, int member, String version) {
-        await("cluster version " + version + " at m" + member)
-                .atMost(Group.LIMIT)
-                .pollDelay(Duration.ZERO)
-                .until(() -> group.member(member).page("/version").contains("\"etcdcluster\":\"" + version));
+    private static void awaitClusterVersion(LocalCluster cluster, int member, String version) {
+        poll("cluster version " + version + " at m" + member)
+                .until(() -> cluster.member(member).page("/version").contains("\"etcdcluster\":\"" + version));
     }
 }

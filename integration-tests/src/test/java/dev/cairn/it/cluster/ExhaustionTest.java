@@ -1,10 +1,13 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -24,7 +27,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,11 +41,11 @@ class ExhaustionTest {
     @Test
     void shouldKeepDescriptorsForItsFiles() throws Exception {
         List<Socket> idle = new ArrayList<>();
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory, "--snapshot-count=50")
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory, "--snapshot-count=50")
                 .through("sh", "-c", "ulimit -n 300 && exec \"$@\"", "-")) {
             server.start();
-            try (Client client = new Client(server)) {
-                client.put("before", "v", 0);
+            try (StubClient client = StubClient.retrying(server)) {
+                client.put("before", "v");
                 for (int i = 0; i < 350; i++) {
                     idle.add(new Socket("127.0.0.1", server.clientPort()));
                 }
@@ -52,7 +54,7 @@ class ExhaustionTest {
                         .isNegative();
                 int logged = server.log().length();
                 client.putMany("key", 200);
-                server.await("a snapshot", Group.LIMIT, () -> server.log().indexOf("saved snapshot", logged) > 0);
+                server.await("a snapshot", LIMIT, () -> server.log().indexOf("saved snapshot", logged) > 0);
                 assertThat(server.log()).contains("file descriptors are running out");
             } finally {
                 for (Socket socket : idle) {
@@ -60,11 +62,7 @@ class ExhaustionTest {
                 }
             }
             server.await(
-                    "room for a connection",
-                    Group.LIMIT,
-                    () -> Command.run(Command.etcdctl(server, "get", "a"), Group.LIMIT)
-                                    .exit()
-                            == 0);
+                    "room for a connection", LIMIT, () -> server.ctl("get", "a").exit() == 0);
         }
     }
 
@@ -73,25 +71,22 @@ class ExhaustionTest {
         MountNamespace.assumeAvailable(directory);
         Path disk = Files.createDirectory(directory.resolve("data"));
         List<String> launcher = MountNamespace.command("-t tmpfs -o size=250m,mode=700", disk);
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory).through(launcher.toArray(String[]::new))) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory).through(launcher.toArray(String[]::new))) {
             server.start();
-            try (Client client = new Client(server)) {
+            try (StubClient client = StubClient.retrying(server)) {
                 putMegabytes(client, "a", 30);
                 for (int i = 0; i < 6; i++) {
-                    Command.run(Command.etcdctl(server, "--command-timeout=60s", "defrag"), Group.LIMIT)
-                            .success();
+                    server.ctl("--command-timeout=60s", "defrag").success();
                 }
                 putMegabytes(client, "b", 50);
-                Command.Result refused =
-                        Command.run(Command.etcdctl(server, "--command-timeout=60s", "defrag"), Group.LIMIT);
+                Command.Result refused = server.ctl("--command-timeout=60s", "defrag");
                 assertThat(refused.err()).contains("no space left on device");
                 putMegabytes(client, "c", 2);
             }
         }
     }
 
-    private static void putMegabytes(Client client, String prefix, int count) {
+    private static void putMegabytes(StubClient client, String prefix, int count) {
         byte[] value = new byte[1 << 20];
         SplittableRandom random = new SplittableRandom(prefix.hashCode());
         for (int i = 0; i < count; i++) {
@@ -102,13 +97,12 @@ class ExhaustionTest {
 
     @Test
     void shouldRefuseLeasedKeysBeforeTheHeapIsFull() {
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx100m"))) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory).withJavaOptions("-Xmx100m")) {
             server.start();
             ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
                     .usePlaintext()
                     .build();
-            try (Client client = new Client(server)) {
+            try (StubClient client = StubClient.retrying(server)) {
                 long lease = client.grant(3600);
                 assertThatThrownBy(() -> {
                             for (int batch = 0; batch < 4000; batch++) {
@@ -116,7 +110,7 @@ class ExhaustionTest {
                             }
                         })
                         .hasMessageContaining("not enough memory for more leases or leased keys");
-                client.put("without a lease", "v", 0);
+                client.put("without a lease", "v");
                 client.revoke(lease);
                 client.put("again", "v", client.grant(60));
                 assertThat(server.log()).doesNotContain("OutOfMemoryError");
@@ -140,16 +134,16 @@ class ExhaustionTest {
     @Test
     void shouldDropLogLinesThatNobodyReadsAndSayHowMany() throws IOException {
         Path fifo = directory.resolve("fifo");
-        Command.run(List.of("mkfifo", fifo.toString()), Group.LIMIT).success();
+        Command.run(List.of("mkfifo", fifo.toString()), LIMIT).success();
         // Opened for writing too, so that the opening does not wait for the server.
         try (RandomAccessFile pipe = new RandomAccessFile(fifo.toFile(), "rw");
                 ServerProcess server = ServerProcess.start(
-                        Group.ours(), directory, "--log-outputs=stderr," + fifo, "--warning-apply-duration=1ns");
-                Client client = new Client(server)) {
+                        ours(), directory, "--log-outputs=stderr," + fifo, "--warning-apply-duration=1ns");
+                StubClient client = StubClient.retrying(server)) {
             String longKey = "k".repeat(30_000);
-            server.await("3 MB of log", Group.LIMIT, () -> {
+            server.await("3 MB of log", LIMIT, () -> {
                 for (int i = 0; i < 50; i++) {
-                    client.put(longKey, "v", 0);
+                    client.put(longKey, "v");
                 }
                 return server.log().length() > 3 << 20;
             });

@@ -1,9 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.load.Load;
 import dev.cairn.it.process.Network;
 import dev.cairn.testing.Seed;
@@ -94,36 +97,37 @@ class FaultsTest {
         List<Fault> faults = new ArrayList<>(Arrays.asList(Fault.values()));
         Collections.shuffle(faults, random);
         try (Network network = Network.of(MEMBERS);
-                Group group = Group.bootstrap(directory, network, FLAGS, Group.ours(), Group.ours(), Group.ours());
-                Load load = Load.start(group.targets(), seed)) {
-            load.awaitMore(200, Group.LIMIT);
+                LocalCluster cluster =
+                        LocalCluster.bootstrap(directory, FLAGS, network::place, ours(), ours(), ours());
+                Load load = Load.start(cluster.targets(), seed)) {
+            load.awaitMore(200, LIMIT);
             for (int i = 1; i <= faults.size(); i++) {
-                new Incident(network, group, load, random).suffer(faults.get(i - 1));
+                new Incident(network, cluster, load, random).suffer(faults.get(i - 1));
                 if (i % FAULTS_BETWEEN_RESTS == 0) {
-                    load.rest(Group.LIMIT);
+                    load.rest(LIMIT);
                 }
             }
-            System.out.println("faults: " + load.finish(Group.LIMIT));
-            group.awaitEqualStores();
+            System.out.println("faults: " + load.finish(LIMIT));
+            cluster.awaitEqualStores();
         }
     }
 
     /** One fault, from its beginning until the cluster has recovered. */
     private static final class Incident {
         private final Network network;
-        private final Group group;
+        private final LocalCluster cluster;
         private final Load load;
         private final Random random;
         private final int leader;
         private final int follower;
         private final int third;
 
-        Incident(Network network, Group group, Load load, Random random) {
+        Incident(Network network, LocalCluster cluster, Load load, Random random) {
             this.network = network;
-            this.group = group;
+            this.cluster = cluster;
             this.load = load;
             this.random = random;
-            this.leader = group.awaitLeader();
+            this.leader = cluster.awaitLeader();
             this.follower = (leader + 1 + random.nextInt(2)) % MEMBERS;
             this.third = MEMBERS - leader - follower;
         }
@@ -138,7 +142,7 @@ class FaultsTest {
                 case PAUSE_LEADER -> pause(leader, null);
                 case PAUSE_FOLLOWER -> pause(follower, null);
                 case PAUSE_AND_KILL_LEADER ->
-                    pause(leader, () -> group.member(leader).kill());
+                    pause(leader, () -> cluster.member(leader).kill());
                 case ISOLATE_LEADER -> isolate(leader);
                 case ISOLATE_FOLLOWER -> isolate(follower);
                 case MUTE_LEADER -> {
@@ -167,10 +171,10 @@ class FaultsTest {
             long during = System.nanoTime();
             network.heal();
             for (int i = 0; i < MEMBERS; i++) {
-                assertThat(group.member(i).isRunning())
-                        .as("m%d after %s: %s", i, fault, group.member(i).logTail())
+                assertThat(cluster.member(i).isRunning())
+                        .as("m%d after %s: %s", i, fault, cluster.member(i).logTail())
                         .isTrue();
-                load.awaitService(i, Group.LIMIT);
+                load.awaitService(i, LIMIT);
             }
             System.out.printf(
                     "faults: %s of %d ms, served by all again %d ms later, %d requests were answered%n",
@@ -188,23 +192,23 @@ class FaultsTest {
 
         private void kill(int... members) {
             for (int member : members) {
-                group.member(member).kill();
+                cluster.member(member).kill();
             }
             endure();
-            group.start(members);
+            cluster.start(members);
         }
 
         /** A read is waiting when the member resumes; it must not be answered with the state from before the pause. */
         private void pause(int member, @Nullable Runnable awake) {
-            group.signal(member, "STOP");
+            cluster.signal(member, "STOP");
             try {
                 endure();
             } finally {
-                load.readAround(member, () -> group.signal(member, "CONT"));
+                load.readAround(member, () -> cluster.signal(member, "CONT"));
             }
             if (awake != null) {
                 awake.run();
-                group.start(member);
+                cluster.start(member);
             }
         }
 

@@ -1,10 +1,14 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.files.Directories;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.crash.DataFiles;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -20,58 +24,58 @@ class ForgottenReplicaTest {
     @TempDir
     Path directory;
 
-    private void copyVoter(Group group) throws IOException {
-        group.member(0).kill();
-        DataFiles.copy(group.member(0).dataDirectory(), directory.resolve("copy"));
+    private void copyVoter(LocalCluster cluster) throws IOException {
+        cluster.member(0).kill();
+        DataFiles.copy(cluster.member(0).dataDirectory(), directory.resolve("copy"));
     }
 
-    private void putVoterBack(Group group) throws IOException {
-        ServerProcess voter = group.member(0);
+    private void putVoterBack(LocalCluster cluster) throws IOException {
+        ServerProcess voter = cluster.member(0);
         voter.kill();
         Directories.deleteTree(voter.dataDirectory());
         Files.move(directory.resolve("copy"), voter.dataDirectory());
         voter.start();
     }
 
-    private static void write(Group group, int times, String value) {
+    private static void write(LocalCluster cluster, int times, String value) {
         for (int i = 0; i < times; i++) {
-            group.client(0).put("k", value, 0);
+            cluster.client(0).put("k", value);
         }
     }
 
     @Test
     @MostlyWaits
     void shouldStopWhenAnEtcdLeaderIsBehindIt() throws IOException {
-        try (Group group = Group.bootstrap(directory, Group.real())) {
-            ServerProcess replica = group.member(ReplicaTest.addReplica(group, "--replica"));
-            copyVoter(group);
-            group.start(0);
-            write(group, 20, "abandoned");
-            group.awaitEqualStores();
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+            ServerProcess replica = cluster.member(ReplicaTest.addReplica(cluster, "--replica"));
+            copyVoter(cluster);
+            cluster.start(0);
+            write(cluster, 20, "abandoned");
+            cluster.awaitEqualStores();
 
-            putVoterBack(group);
-            write(group, 1, "current");
-            assertThat(replica.awaitEnd(Group.LIMIT)).isEqualTo(1);
+            putVoterBack(cluster);
+            write(cluster, 1, "current");
+            assertThat(replica.awaitEnd(LIMIT)).isEqualTo(1);
             assertThat(replica.logTail()).contains("its history differs");
-            write(group, 1, "after");
+            write(cluster, 1, "after");
         }
     }
 
     @Test
     @MostlyWaits
     void shouldStopWhenAnEtcdLeaderHasOvertakenItInTheSameTerm() throws IOException {
-        try (Group group = Group.bootstrap(directory, Group.real())) {
-            ServerProcess replica = group.member(ReplicaTest.addReplica(group, "--replica"));
-            copyVoter(group);
-            group.start(0);
-            write(group, 5, "abandoned");
-            group.awaitEqualStores();
-            replica.terminate(Group.LIMIT);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+            ServerProcess replica = cluster.member(ReplicaTest.addReplica(cluster, "--replica"));
+            copyVoter(cluster);
+            cluster.start(0);
+            write(cluster, 5, "abandoned");
+            cluster.awaitEqualStores();
+            replica.terminate(LIMIT);
 
-            putVoterBack(group);
-            write(group, 20, "current");
-            replica.tryStart(Group.LIMIT);
-            assertThat(replica.awaitEnd(Group.LIMIT)).isEqualTo(1);
+            putVoterBack(cluster);
+            write(cluster, 20, "current");
+            replica.tryStart(LIMIT);
+            assertThat(replica.awaitEnd(LIMIT)).isEqualTo(1);
             assertThat(replica.logTail()).containsAnyOf("its keys differ", "its history differs");
         }
     }
@@ -79,12 +83,12 @@ class ForgottenReplicaTest {
     @Test
     @MostlyWaits
     void shouldNotStopARestoredVoter() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            ReplicaTest.addReplica(group, "--replica");
-            ServerProcess voter = group.member(0);
-            write(group, 1, "saved");
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            ReplicaTest.addReplica(cluster, "--replica");
+            ServerProcess voter = cluster.member(0);
+            write(cluster, 1, "saved");
             String file = directory.resolve("saved.db").toString();
-            group.ctl(0, "snapshot", "save", file).success();
+            cluster.ctl(0, "snapshot", "save", file).success();
             voter.kill();
             voter.withoutData();
             Etcdutl.ours(
@@ -99,7 +103,7 @@ class ForgottenReplicaTest {
             voter.start();
             LostDirectoryTest.awaitAccepted(voter);
             assertThat(voter.log()).contains("knows the local member by another data directory");
-            assertThat(group.values(0, "k")).containsExactly("saved");
+            assertThat(cluster.values(0, "k")).containsExactly("saved");
         }
     }
 }

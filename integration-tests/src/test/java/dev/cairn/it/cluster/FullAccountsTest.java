@@ -1,9 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
@@ -20,7 +23,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,14 +38,13 @@ class FullAccountsTest {
 
     @Test
     void shouldServeBesideLeasesRolesWatchersAndUnreadLists(@TempDir Path directory) {
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx48m"))) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory).withJavaOptions("-Xmx48m")) {
             server.start();
             ManagedChannel heavy = NettyChannelBuilder.forTarget(server.target())
                     .usePlaintext()
                     .flowControlWindow(1 << 16)
                     .build();
-            try (Client client = new Client(server)) {
+            try (StubClient client = StubClient.retrying(server)) {
                 for (int i = 0; i < 110; i++) {
                     client.put("a" + i + LONG.repeat(4), "", client.grant(3600));
                 }
@@ -51,7 +52,7 @@ class FullAccountsTest {
                 watchUntilRefused(server, heavy);
                 for (int i = 0; i < 100; i++) {
                     listWithoutReading(heavy);
-                    client.put("written", LONG.repeat(10), 0);
+                    client.put("written", LONG.repeat(10));
                 }
                 client.put("lock", "", client.grant(60));
             } finally {
@@ -61,7 +62,7 @@ class FullAccountsTest {
         }
     }
 
-    private static void addRoles(Client client) {
+    private static void addRoles(StubClient client) {
         for (int i = 0; i < 1000; i++) {
             var ignored = AuthGrpc.newBlockingStub(client.channel())
                     .roleAdd(AuthRoleAddRequest.newBuilder().setName(i + LONG).build());
@@ -88,7 +89,7 @@ class FullAccountsTest {
         for (int i = 0; i < 300; i++) {
             call.sendMessage(create);
         }
-        server.await("a refused watcher", Group.LIMIT, refused::get);
+        server.await("a refused watcher", LIMIT, refused::get);
     }
 
     private static void listWithoutReading(ManagedChannel channel) {

@@ -1,5 +1,7 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.testing.history.Messages.bytes;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.EtcdError;
@@ -45,7 +48,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
@@ -76,8 +78,7 @@ class FullMemoryTest {
     Path directory;
 
     private ServerProcess started(String options, String... flags) {
-        ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory, flags).withVariables(Map.of("CAIRN_JAVA_OPTS", options));
+        ServerProcess server = ServerProcess.prepare(ours(), directory, flags).withJavaOptions(options);
         server.start();
         return server;
     }
@@ -193,19 +194,19 @@ class FullMemoryTest {
         return received.toString(US_ASCII);
     }
 
-    private static void assertServes(ServerProcess server, Client client) {
+    private static void assertServes(ServerProcess server, StubClient client) {
         assertThat(server.log()).doesNotContain("OutOfMemoryError");
-        client.put("after", "v", 0);
+        client.put("after", "v");
     }
 
     @Test
     void shouldOutlastClientsThatDoNotOpenTheirWindows() throws IOException {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server);
+                StubClient client = StubClient.retrying(server);
                 ClosedWindow resetting = new ClosedWindow(server);
                 ClosedWindow small = new ClosedWindow(server);
                 ClosedWindow large = new ClosedWindow(server)) {
-            client.put("large", "v".repeat(1 << 20), 0);
+            client.put("large", "v".repeat(1 << 20));
             for (int round = 0; round < 100; round++) {
                 for (int i = 0; i < 500; i++) {
                     resetting.get("missing", true);
@@ -232,8 +233,8 @@ class FullMemoryTest {
     @Test
     void shouldServeBurstsThatExceedTheHeap() throws Exception {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
-            client.put("k", "v".repeat(1_000_000), 0);
+                StubClient client = StubClient.retrying(server)) {
+            client.put("k", "v".repeat(1_000_000));
             var kv = KVGrpc.newFutureStub(client.channel());
             var get = RangeRequest.newBuilder().setKey(bytes("k")).build();
             var put = PutRequest.newBuilder()
@@ -270,7 +271,7 @@ class FullMemoryTest {
                 .getBytes(US_ASCII);
         List<Socket> sockets = new ArrayList<>();
         try (ServerProcess server = started(HEAP + " -XX:MaxDirectMemorySize=32m");
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             client.put("k", ByteString.copyFrom(new byte[24_000]));
             for (int i = 0; i < 10; i++) {
                 sockets.add(new Socket("127.0.0.1", server.clientPort()));
@@ -297,7 +298,7 @@ class FullMemoryTest {
     @Test
     void shouldOutlastManyGrantsAndRefuseNamesThatEtcdCannotStore() {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(client.channel());
             auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
             for (int i = 0; i < 150; i++) {
@@ -317,9 +318,9 @@ class FullMemoryTest {
     @Test
     void shouldDeleteLongKeysThatExceedTheHeapTogether() {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             for (int i = 0; i < 300; i++) {
-                client.put("k" + i + "x".repeat(200_000), "v", 0);
+                client.put("k" + i + "x".repeat(200_000), "v");
             }
             DeleteRangeRequest all = DeleteRangeRequest.newBuilder()
                     .setKey(bytes("k"))
@@ -334,9 +335,9 @@ class FullMemoryTest {
     @Test
     void shouldFinishAResponseThatItsClientReadsLongAfterSigterm() throws IOException {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server);
+                StubClient client = StubClient.retrying(server);
                 ClosedWindow late = new ClosedWindow(server)) {
-            client.put("large", "v".repeat(1 << 20), 0);
+            client.put("large", "v".repeat(1 << 20));
             late.get("large", true);
             late.sync();
             server.signal("TERM");
@@ -351,7 +352,7 @@ class FullMemoryTest {
         int streams = 60;
         int keys = 100;
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             for (int i = 0; i < keys; i++) {
                 client.put("k" + i, ByteString.copyFrom(new byte[30_000]));
             }
@@ -383,12 +384,12 @@ class FullMemoryTest {
                                 .setCreateRequest(create)
                                 .build());
             }
-            server.await("all events", Group.LIMIT, () -> events.get() == streams * keys || !failures.isEmpty());
+            server.await("all events", LIMIT, () -> events.get() == streams * keys || !failures.isEmpty());
             assertThat(failures).isEmpty();
         }
     }
 
-    private static void addRoles(Client client, int count) {
+    private static void addRoles(StubClient client, int count) {
         for (int i = 0; i < count; i++) {
             AuthGrpc.newBlockingStub(client.channel())
                     .roleAdd(AuthRoleAddRequest.newBuilder()
@@ -400,7 +401,7 @@ class FullMemoryTest {
     @Test
     void shouldRefuseRolesThatTheHeapCannotHoldAndStartAgain() {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             assertThatThrownBy(() -> addRoles(client, 5000)).hasMessageContaining(EtcdError.TOO_MANY_USERS.message());
             server.kill();
             server.start();
@@ -411,10 +412,10 @@ class FullMemoryTest {
     @Test
     void shouldExitWhenTheHeapIsFull() {
         try (ServerProcess server = started("-Xmx1g");
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             addRoles(client, 800);
             server.terminate(EXIT_LIMIT);
-            server.withVariables(Map.of("CAIRN_JAVA_OPTS", HEAP));
+            server.withJavaOptions(HEAP);
             assertExits(
                     server,
                     "Java heap space",
@@ -425,7 +426,7 @@ class FullMemoryTest {
     @Test
     void shouldWarnOfARequestLimitThatTheHeapCannotHoldAndKeepALowerOne() {
         try (ServerProcess server = started("-Xmx128m", "--max-request-bytes=100000000");
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             assertThat(server.log()).contains("the heap is too small for --max-request-bytes");
             client.put("k", ByteString.copyFrom(new byte[7_000_000]));
             assertThatThrownBy(() -> client.put("k", ByteString.copyFrom(new byte[60_000_000])))
@@ -458,12 +459,12 @@ class FullMemoryTest {
     @EnabledOnOs(OS.LINUX)
     void shouldExitWhenAThreadCannotStart() throws IOException {
         try (ServerProcess server = started("-Xss512m");
-                Client client = new Client(server)) {
-            client.put("connected", "v", 0);
+                StubClient client = StubClient.retrying(server)) {
+            client.put("connected", "v");
             String status = Files.readString(Path.of("/proc/" + server.pid() + "/status"));
             long bytes = Long.parseLong(status.replaceFirst("(?s).*VmSize:\\s*(\\d+).*", "$1")) << 10;
             // Leaves room for everything but another stack.
-            Command.run(List.of("prlimit", "--pid=" + server.pid(), "--as=" + (bytes + (256 << 20))), Group.LIMIT)
+            Command.run(List.of("prlimit", "--pid=" + server.pid(), "--as=" + (bytes + (256 << 20))), LIMIT)
                     .success();
             assertExits(server, "unable to create native thread", () -> {
                 // Each call starts a thread of another pool. An idle thread that ends meanwhile leaves room for one.

@@ -1,8 +1,11 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -30,11 +33,11 @@ class HostTroubleTest {
     Path directory;
 
     private static Command.Result run(String... command) {
-        return Command.run(List.of(command), Group.LIMIT);
+        return Command.run(List.of(command), LIMIT);
     }
 
     private static String ctl(ServerProcess server, String... arguments) {
-        return Command.run(Command.etcdctl(server, arguments), Group.LIMIT).success();
+        return server.ctl(arguments).success();
     }
 
     /** The volume is an image that the test mounts. It also holds the log and the audit file. */
@@ -45,24 +48,20 @@ class HostTroubleTest {
         String mount = "truncate -s 400M \"$0\" && mkfs.ext4 -q \"$0\" && mount -o loop \"$0\" \"$1\"";
         assumeTrue(run("sh", "-c", mount, image, volume).exit() == 0, "Skipped: needs a loop mount");
         try (ServerProcess server = ServerProcess.start(
-                Group.ours(),
-                directory,
-                "--log-outputs=stderr," + volume + "/log",
-                "--audit-log=" + volume + "/audit")) {
+                ours(), directory, "--log-outputs=stderr," + volume + "/log", "--audit-log=" + volume + "/audit")) {
             ctl(server, "put", "k", "v");
             run("fsfreeze", "--freeze", volume).success();
             try {
                 assertReadable(server);
                 assertThat(ctl(server, "get", "k", "--print-value-only")).isEqualTo("v\n");
-                Command.Result put =
-                        Command.run(Command.etcdctl(server, "--command-timeout=1s", "put", "x", "y"), Group.LIMIT);
+                Command.Result put = server.ctl("--command-timeout=1s", "put", "x", "y");
                 assertThat(put.exit()).isNotZero();
-                server.await("the stall", Group.LIMIT, () -> server.log().contains("loop makes no progress"));
+                server.await("the stall", LIMIT, () -> server.log().contains("loop makes no progress"));
                 assertReadable(server);
             } finally {
                 run("fsfreeze", "--unfreeze", volume).success();
             }
-            server.await("readiness", Group.LIMIT, () -> server.page("/readyz").startsWith("200"));
+            server.await("readiness", LIMIT, () -> server.page("/readyz").startsWith("200"));
             ctl(server, "put", "k", "w");
         } finally {
             run("umount", "--lazy", volume).success();
@@ -90,22 +89,22 @@ class HostTroubleTest {
         }
         assumeTrue(library.isPresent(), "Skipped: needs libfaketime");
         Path clock = Files.writeString(directory.resolve("clock"), "+1h\n");
-        try (Group group = Group.unstarted(directory, List.of(), Group.ours(), Group.ours())) {
-            group.member(0)
+        try (LocalCluster cluster = LocalCluster.unstarted(directory, List.of(), ours(), ours())) {
+            cluster.member(0)
                     .withVariables(Map.of(
                             "LD_PRELOAD", library.get().toString(),
                             "FAKETIME_TIMESTAMP_FILE", clock.toString(),
                             "FAKETIME_CACHE_DURATION", "1",
                             "FAKETIME_DONT_FAKE_MONOTONIC", "1",
                             "FAKETIME_FORCE_MONOTONIC_FIX", "0"));
-            group.start(0, 1);
-            group.ctlUntilDone(0, "put", "k", "v");
+            cluster.start(0, 1);
+            cluster.ctlUntilDone(0, "put", "k", "v");
 
             Files.writeString(clock, "+0h\n", StandardOpenOption.WRITE);
 
             // The strict check asks for five seconds of connection, which is longer than the library caches the time.
-            group.changeUntilDone(0, "member", "add", "m2", "--learner", "--peer-urls=http://127.0.0.1:1");
-            assertThat(group.ctlUntilDone(0, "member", "list")).hasLineCount(3);
+            cluster.changeUntilDone(0, "member", "add", "m2", "--learner", "--peer-urls=http://127.0.0.1:1");
+            assertThat(cluster.ctlUntilDone(0, "member", "list")).hasLineCount(3);
         }
     }
 }

@@ -1,8 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -32,75 +36,75 @@ class LostDirectoryTest {
 
     @Test
     void shouldNotFormAQuorumWithAnEmptiedMember() throws Exception {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
-            String id = group.id(1);
-            awaitRemembered(group.member(2), id);
-            group.member(2).kill();
-            group.ctlUntilDone(0, "put", "key", "value");
-            group.member(0).kill();
-            group.member(1).kill();
-            Path former = Files.move(group.member(1).dataDirectory(), directory.resolve("former"));
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+            String id = cluster.id(1);
+            awaitRemembered(cluster.member(2), id);
+            cluster.member(2).kill();
+            cluster.ctlUntilDone(0, "put", "key", "value");
+            cluster.member(0).kill();
+            cluster.member(1).kill();
+            Path former = Files.move(cluster.member(1).dataDirectory(), directory.resolve("former"));
 
             // With nobody to ask, the member bootstraps the cluster again.
-            CompletableFuture<Void> refused = CompletableFuture.runAsync(() -> assertRefused(group, 1, id));
-            group.member(1).await("a new log", Group.LIMIT, () -> Files.exists(ids(group.member(1))));
-            CompletableFuture<Void> lagging = CompletableFuture.runAsync(() -> group.start(2));
+            CompletableFuture<Void> refused = CompletableFuture.runAsync(() -> assertRefused(cluster, 1, id));
+            cluster.member(1).await("a new log", LIMIT, () -> Files.exists(ids(cluster.member(1))));
+            CompletableFuture<Void> lagging = CompletableFuture.runAsync(() -> cluster.start(2));
             refused.join();
             assertThat(lagging).isNotDone();
 
             // The former directory is welcome, at any path.
-            group.member(1).withFlags(group.flags(1, "new", "--data-dir=" + former));
-            group.start(1);
+            cluster.member(1).withFlags(cluster.flags(1, "new", "--data-dir=" + former));
+            cluster.start(1);
             lagging.join();
-            assertThat(group.values(2, "key")).containsExactly("value");
+            assertThat(cluster.values(2, "key")).containsExactly("value");
         }
     }
 
     @Test
     void shouldRefuseOneRestoredMemberAndAcceptAllRestored() throws Exception {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
-            String id = group.id(2);
-            long cluster = group.client(0).status().getHeader().getClusterId();
-            group.ctlUntilDone(0, "put", "key", "saved");
-            String bootstrapId = awaitBootstrap(group, 0, 1, 2);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+            String id = cluster.id(2);
+            long clusterId = cluster.client(0).status().getHeader().getClusterId();
+            cluster.ctlUntilDone(0, "put", "key", "saved");
+            String bootstrapId = awaitBootstrap(cluster, 0, 1, 2);
             Path backup = directory.resolve("backup.db");
-            group.ctlUntilDone(0, "snapshot", "save", backup.toString());
-            group.ctlUntilDone(0, "put", "key", "later");
+            cluster.ctlUntilDone(0, "snapshot", "save", backup.toString());
+            cluster.ctlUntilDone(0, "put", "key", "later");
             assertThat(Etcdutl.ours("check", backup.toString()).success())
                     .contains("snapshot of bootstrap " + bootstrapId);
 
-            restore(group, 2, backup);
-            assertRefused(group, 2, id);
-            assertThat(group.values(0, "key")).containsExactly("later");
-            assertThat(group.member(0).log()).contains("ignoring a member whose data directory is new or restored");
+            restore(cluster, 2, backup);
+            assertRefused(cluster, 2, id);
+            assertThat(cluster.values(0, "key")).containsExactly("later");
+            assertThat(cluster.member(0).log()).contains("ignoring a member whose data directory is new or restored");
 
             // The member that was refused has learned nothing from the old cluster.
-            group.member(0).kill();
-            restore(group, 1, backup);
-            group.start(1, 2);
-            assertThat(group.client(2).status().getHeader().getClusterId()).isEqualTo(cluster);
-            assertThat(group.id(2)).isEqualTo(id);
+            cluster.member(0).kill();
+            restore(cluster, 1, backup);
+            cluster.start(1, 2);
+            assertThat(cluster.client(2).status().getHeader().getClusterId()).isEqualTo(clusterId);
+            assertThat(cluster.id(2)).isEqualTo(id);
 
             // A member that was forgotten neither serves nor disturbs the others.
-            awaitAccepted(group.member(1));
-            awaitAccepted(group.member(2));
-            assertThat(group.member(0).tryStart(Group.LIMIT)).endsWith("exit code 1");
-            assertThat(group.member(0).log())
+            awaitAccepted(cluster.member(1));
+            awaitAccepted(cluster.member(2));
+            assertThat(cluster.member(0).tryStart(LIMIT)).endsWith("exit code 1");
+            assertThat(cluster.member(0).log())
                     .contains("bootstrapped or restored twice", "of the bootstrap with ID " + bootstrapId);
-            group.ctlUntilDone(1, "put", "other", "new");
-            group.member(2).kill();
+            cluster.ctlUntilDone(1, "put", "other", "new");
+            cluster.member(2).kill();
             Command.Result plan = Etcdutl.ours(
                     "recover",
-                    group.member(0).dataDirectory().toString(),
-                    group.member(2).dataDirectory().toString());
+                    cluster.member(0).dataDirectory().toString(),
+                    cluster.member(2).dataDirectory().toString());
             assertThat(plan.out()).contains("bootstrap ID: " + bootstrapId, "revision: 3\n  keys: 1\n");
             assertThat(plan.err()).contains("are of different bootstraps");
 
-            restore(group, 0, backup);
-            group.start(0, 2);
-            assertThat(group.values(0, "")).containsExactly("saved", "new");
-            assertThat(awaitBootstrap(group, 0, 1, 2)).isNotEqualTo(bootstrapId);
-            group.awaitEqualStores();
+            restore(cluster, 0, backup);
+            cluster.start(0, 2);
+            assertThat(cluster.values(0, "")).containsExactly("saved", "new");
+            assertThat(awaitBootstrap(cluster, 0, 1, 2)).isNotEqualTo(bootstrapId);
+            cluster.awaitEqualStores();
         }
     }
 
@@ -109,18 +113,21 @@ class LostDirectoryTest {
     @Tag("long")
     @Tag("faults")
     void shouldRefuseTheEmptiedInitialMemberOfAClusterThatHasGrown() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            int second = group.prepare(Group.ours());
-            group.changeUntilDone(
-                    "member", "add", "m1", "--peer-urls=" + group.member(second).peerUrl());
-            group.member(second).withFlags(group.flags(second, "existing"));
-            group.start(second);
-            String first = group.id(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            int second = cluster.prepare(ours());
+            cluster.changeUntilDone(
+                    "member",
+                    "add",
+                    "m1",
+                    "--peer-urls=" + cluster.member(second).peerUrl());
+            cluster.member(second).withFlags(cluster.flags(second, "existing"));
+            cluster.start(second);
+            String first = cluster.id(0);
 
-            group.member(0).kill();
-            group.member(0).withoutData().tryStart(Group.LIMIT);
-            assertThat(group.member(0).awaitEnd(Group.LIMIT)).isOne();
-            assertThat(group.member(0).log()).contains("member " + first + " is refused");
+            cluster.member(0).kill();
+            cluster.member(0).withoutData().tryStart(LIMIT);
+            assertThat(cluster.member(0).awaitEnd(LIMIT)).isOne();
+            assertThat(cluster.member(0).log()).contains("member " + first + " is refused");
         }
     }
 
@@ -129,34 +136,34 @@ class LostDirectoryTest {
     @Tag("long")
     @Tag("mixes")
     void shouldIdentifyEarlierDirectoriesAndKeepTheIdUnderEtcd() throws Exception {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.real())) {
-            String id = group.id(1);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), real())) {
+            String id = cluster.id(1);
             for (int i = 0; i < 2; i++) {
-                group.member(i).kill();
-                Files.delete(ids(group.member(i)));
+                cluster.member(i).kill();
+                Files.delete(ids(cluster.member(i)));
             }
-            group.start(0, 1);
-            awaitRemembered(group.member(0), id);
+            cluster.start(0, 1);
+            awaitRemembered(cluster.member(0), id);
 
-            ServerProcess member = group.member(1);
-            member.terminate(Group.LIMIT);
+            ServerProcess member = cluster.member(1);
+            member.terminate(LIMIT);
             Etcdutl.ours("export", "--data-dir=" + member.dataDirectory()).success();
-            member.withProgram(Group.real()).start();
-            group.ctlUntilDone(1, "put", "key", "value");
-            member.terminate(Group.LIMIT);
-            member.withProgram(Group.ours()).start();
-            group.member(2).kill();
-            assertThat(group.values(1, "key")).containsExactly("value");
+            member.withProgram(real()).start();
+            cluster.ctlUntilDone(1, "put", "key", "value");
+            member.terminate(LIMIT);
+            member.withProgram(ours()).start();
+            cluster.member(2).kill();
+            assertThat(cluster.values(1, "key")).containsExactly("value");
 
             member.kill();
-            member.withoutData().withFlags(group.flags(1, "existing"));
-            assertRefused(group, 1, id);
+            member.withoutData().withFlags(cluster.flags(1, "existing"));
+            assertRefused(cluster, 1, id);
         }
     }
 
-    private static void assertRefused(Group group, int number, String id) {
-        ServerProcess member = group.member(number);
-        assertThat(member.tryStart(Group.LIMIT)).endsWith("ended before it was ready, exit code 1");
+    private static void assertRefused(LocalCluster cluster, int number, String id) {
+        ServerProcess member = cluster.member(number);
+        assertThat(member.tryStart(LIMIT)).endsWith("ended before it was ready, exit code 1");
         assertThat(member.log())
                 .contains(
                         "member " + id + " is refused",
@@ -164,8 +171,8 @@ class LostDirectoryTest {
                                 + member.peerUrl());
     }
 
-    private static void restore(Group group, int number, Path backup) {
-        ServerProcess member = group.member(number);
+    private static void restore(LocalCluster cluster, int number, Path backup) {
+        ServerProcess member = cluster.member(number);
         member.kill();
         member.withoutData();
         Etcdutl.ours(
@@ -178,24 +185,24 @@ class LostDirectoryTest {
                         "--initial-cluster="
                                 + String.join(
                                         ",",
-                                        IntStream.range(0, group.size())
+                                        IntStream.range(0, cluster.size())
                                                 .mapToObj(i -> "m" + i + "="
-                                                        + group.member(i).peerUrl())
+                                                        + cluster.member(i).peerUrl())
                                                 .toList()))
                 .success();
     }
 
     private static void awaitRemembered(ServerProcess member, String other) {
-        member.await("the ID of " + other, Group.LIMIT, () -> text(member).contains(other + "="));
+        member.await("the ID of " + other, LIMIT, () -> text(member).contains(other + "="));
     }
 
     /** Returns the bootstrap ID, once these members have the same. */
-    private static String awaitBootstrap(Group group, int... members) {
+    private static String awaitBootstrap(LocalCluster cluster, int... members) {
         Set<String> found = new HashSet<>();
-        group.member(members[0]).await("one bootstrap ID", Group.LIMIT, () -> {
+        cluster.member(members[0]).await("one bootstrap ID", LIMIT, () -> {
             found.clear();
             for (int member : members) {
-                Matcher entry = BOOTSTRAP_ID.matcher(text(group.member(member)));
+                Matcher entry = BOOTSTRAP_ID.matcher(text(cluster.member(member)));
                 found.add(entry.find() ? entry.group(1) : "");
             }
             return found.size() == 1 && !found.contains("");
@@ -204,7 +211,7 @@ class LostDirectoryTest {
     }
 
     static void awaitAccepted(ServerProcess member) {
-        member.await("an accepted directory", Group.LIMIT, () -> text(member).contains("served true"));
+        member.await("an accepted directory", LIMIT, () -> text(member).contains("served true"));
     }
 
     private static String text(ServerProcess member) throws IOException {

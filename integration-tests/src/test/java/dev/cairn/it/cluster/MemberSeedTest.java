@@ -1,5 +1,8 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,9 +10,10 @@ import com.sun.net.httpserver.HttpServer;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.it.backup.Backups;
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.PeerTls;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
-import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.RepairFormat;
@@ -51,15 +55,15 @@ class MemberSeedTest {
             first.start();
             long lostId;
             long saved;
-            try (Client client = new Client(first)) {
+            try (StubClient client = StubClient.retrying(first)) {
                 lostId = client.status().getHeader().getClusterId();
                 // No state before the first full backup can be restored.
-                new Backups(backups).awaitReached(new Target.AtRevision(client.put("key", "first", 0)), first);
-                saved = client.put("key", "saved", 0);
-                long later = client.put("key", "later", 0);
+                new Backups(backups).awaitReached(new Target.AtRevision(client.put("key", "first")), first);
+                saved = client.put("key", "saved");
+                long later = client.put("key", "later");
                 new Backups(backups).awaitReached(new Target.AtRevision(later), first);
             }
-            first.terminate(Group.LIMIT);
+            first.terminate(LIMIT);
             first.withoutData();
 
             flags.add("--initial-cluster=m0=" + first.peerUrl() + ",m1=" + second.peerUrl());
@@ -69,7 +73,7 @@ class MemberSeedTest {
             String source = backups.toString();
             assertRefused(seed(ofFirst, source, "--wait=0s"), "m1 (" + second.peerUrl() + ") has not answered");
 
-            second.startInBackground(Group.LIMIT.multipliedBy(8));
+            second.startInBackground(LIMIT.multipliedBy(8));
             Path empty = Files.createDirectory(directory.resolve("empty"));
             assertRefused(seed(ofFirst, empty.toString()), "has no full backup");
             // What a waiting server has written does not count as data.
@@ -80,15 +84,15 @@ class MemberSeedTest {
             assertThat(seed(ofFirst, "gone").success()).contains("has data");
 
             first.start();
-            second.await("its promotion", Group.LIMIT, () -> second.log().contains("join: finished"));
-            try (Client client = new Client(second)) {
+            second.await("its promotion", LIMIT, () -> second.log().contains("join: finished"));
+            try (StubClient client = StubClient.retrying(second)) {
                 assertThat(client.values("key", "kez"))
                         .singleElement()
                         .asString()
                         .contains("saved");
                 assertThat(client.revision()).isGreaterThanOrEqualTo(dated);
                 assertThat(client.status().getHeader().getClusterId()).isNotEqualTo(lostId);
-                new Backups(backups).awaitReached(new Target.AtRevision(client.put("key", "new", 0)), first);
+                new Backups(backups).awaitReached(new Target.AtRevision(client.put("key", "new")), first);
             }
             assertThat(Etcdutl.ours("backup", "verify", source).success()).contains("sound");
             assertThat(first.log()).doesNotContain("choose a branch");
@@ -98,7 +102,7 @@ class MemberSeedTest {
             assertThat(seed(ofFirst, source).success()).contains("a peer runs a cluster");
             Command.etcdutl("member", "trim", "--keep=m0=" + first.peerUrl(), "--endpoints=" + first.clientUrl())
                     .success();
-            await().atMost(Group.LIMIT)
+            await().atMost(LIMIT)
                     .untilAsserted(() -> assertRefused(seed(ofFirst, source, "--wait=0s"), "has belonged to one"));
             assertThat(empty.resolve("member")).doesNotExist();
         }
@@ -117,8 +121,7 @@ class MemberSeedTest {
                     "--initial-cluster=m0=" + member.peerUrl());
             String point = "--to-revision=" + writeAndLoseVolume(member, backups, "old");
             String copy = directory.resolve("copy").toString();
-            Command.run(List.of("cp", "-R", backups.toString(), copy), Group.LIMIT)
-                    .success();
+            Command.run(List.of("cp", "-R", backups.toString(), copy), LIMIT).success();
             String source = backups.toString();
             String branch =
                     seed(variables, source, point).success().replaceFirst("(?s).*(--branch=\\p{XDigit}+).*", "$1");
@@ -140,11 +143,11 @@ class MemberSeedTest {
     private static long writeAndLoseVolume(ServerProcess member, Path backups, String value) throws IOException {
         long revision;
         member.start();
-        try (Client client = new Client(member)) {
-            revision = client.put("key", value, 0);
+        try (StubClient client = StubClient.retrying(member)) {
+            revision = client.put("key", value);
             new Backups(backups).awaitReached(new Target.AtRevision(revision), member);
         }
-        member.terminate(Group.LIMIT);
+        member.terminate(LIMIT);
         member.withoutData();
         return revision;
     }
@@ -153,11 +156,9 @@ class MemberSeedTest {
     @Test
     void shouldLeaveNoMemberBehindUntilASnapshotIsRestoredCompletely() throws IOException {
         String snapshot = directory.resolve("saved.db").toString();
-        try (ServerProcess old = ServerProcess.start(Group.real(), directory.resolve("old"))) {
-            Command.run(Command.etcdctl(old, "put", "key", "saved"), Group.LIMIT)
-                    .success();
-            Command.run(Command.etcdctl(old, "snapshot", "save", snapshot), Group.LIMIT)
-                    .success();
+        try (ServerProcess old = ServerProcess.start(real(), directory.resolve("old"))) {
+            old.ctl("put", "key", "saved").success();
+            old.ctl("snapshot", "save", snapshot).success();
         }
         try (ScriptedPeer peer = new ScriptedPeer();
                 ServerProcess first = prepare("m0")) {
@@ -172,9 +173,9 @@ class MemberSeedTest {
 
             peer.answers.add(Presence.Kind.EMPTY);
             Command killed = start(variables, snapshot);
-            await().atMost(Group.LIMIT).until(() -> Files.exists(stagedWal));
+            await().atMost(LIMIT).until(() -> Files.exists(stagedWal));
             killed.kill();
-            killed.await(Group.LIMIT);
+            killed.await(LIMIT);
             assertThat(data.resolve("member").toFile().list()).containsExactly("lock");
 
             peer.answers.addAll(List.of(Presence.Kind.EMPTY, Presence.Kind.RUNS));
@@ -191,7 +192,7 @@ class MemberSeedTest {
             Files.move(wal, stagedWal);
             assertThat(seed(variables, snapshot).success()).contains("has data");
             first.start();
-            try (Client client = new Client(first)) {
+            try (StubClient client = StubClient.retrying(first)) {
                 assertThat(client.values("key", "kez"))
                         .singleElement()
                         .asString()
@@ -232,7 +233,7 @@ class MemberSeedTest {
     }
 
     private ServerProcess prepare(String name) {
-        return ServerProcess.prepare(Group.ours(), directory.resolve(name)).reserve();
+        return ServerProcess.prepare(ours(), directory.resolve(name)).reserve();
     }
 
     /** Gives the server these flags, and returns the same settings as variables. */
@@ -257,14 +258,14 @@ class MemberSeedTest {
     }
 
     private Command start(Map<String, String> variables, String... arguments) {
-        List<String> command = new ArrayList<>(
-                List.of(Programs.ours().resolveSibling("etcdutl").toString(), "member", "seed"));
+        List<String> command =
+                new ArrayList<>(List.of(ours().resolveSibling("etcdutl").toString(), "member", "seed"));
         command.addAll(List.of(arguments));
         return Command.start(command, variables, directory).input("");
     }
 
     private Command.Result seed(Map<String, String> variables, String... arguments) {
-        return start(variables, arguments).await(Group.LIMIT.multipliedBy(2));
+        return start(variables, arguments).await(LIMIT.multipliedBy(2));
     }
 
     private static void assertRefused(Command.Result result, String reason) {

@@ -1,11 +1,15 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
-import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
@@ -40,17 +44,16 @@ class MemberTrimTest {
     @Test
     void shouldShrinkFromFiveToThreeToOneWhileAClientWrites() throws Exception {
         List<String> flags = List.of("--strict-reconfig-check=false");
-        try (Group group = Group.bootstrap(
-                directory, flags, Group.ours(), Group.ours(), Group.real(), Group.real(), Group.ours())) {
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours(), ours(), real(), real(), ours())) {
             String learner = "http://127.0.0.1:" + Ports.next();
-            group.changeUntilDone("member", "add", "m5", "--learner", "--peer-urls=" + learner);
-            group.makeLeader(4);
-            Client client = group.client(0);
+            cluster.changeUntilDone("member", "add", "m5", "--learner", "--peer-urls=" + learner);
+            cluster.makeLeader(4);
+            StubClient client = cluster.client(0);
             AtomicBoolean writing = new AtomicBoolean(true);
             AtomicInteger written = new AtomicInteger();
             FutureTask<Integer> writer = new FutureTask<>(() -> {
                 while (writing.get()) {
-                    client.put("key/" + written.get(), "value", 0);
+                    client.put("key/" + written.get(), "value");
                     written.incrementAndGet();
                     TimeUnit.MILLISECONDS.sleep(20);
                 }
@@ -58,68 +61,68 @@ class MemberTrimTest {
             });
             new Thread(writer, "writer").start();
             try {
-                assertThat(trim(keep(group, 3), endpoints(group, 4)).success())
+                assertThat(trim(keep(cluster, 3), endpoints(cluster, 4)).success())
                         .containsSubsequence(learner, "Moved the leadership", "(m0, ", "Removed", "Removed");
-                assertThat(names(group)).containsExactly("m0", "m1", "m2");
-                assertThat(trim(keep(group, 3), endpoints(group, 4, 0)).success())
+                assertThat(names(cluster)).containsExactly("m0", "m1", "m2");
+                assertThat(trim(keep(cluster, 3), endpoints(cluster, 4, 0)).success())
                         .startsWith("Nothing to remove");
 
-                group.makeLeader(1);
-                group.member(2).kill();
-                assertThat(trim(keep(group, 1), endpoints(group, 2, 1)).success())
+                cluster.makeLeader(1);
+                cluster.member(2).kill();
+                assertThat(trim(keep(cluster, 1), endpoints(cluster, 2, 1)).success())
                         .containsSubsequence("Moved the leadership", "(m2, ", "(m1, ");
-                assertThat(names(group)).containsExactly("m0");
+                assertThat(names(cluster)).containsExactly("m0");
                 int before = written.get();
-                await().atMost(Group.LIMIT).until(() -> written.get() > before);
+                await().atMost(LIMIT).until(() -> written.get() > before);
             } finally {
                 writing.set(false);
             }
             int acknowledged = writer.get();
-            assertThat(group.values(0, "key/")).hasSize(acknowledged);
+            assertThat(cluster.values(0, "key/")).hasSize(acknowledged);
         }
     }
 
     @Test
     @MostlyWaits
     void shouldRemoveNothingUnlessAllThatStayServe() throws IOException {
-        try (Group group =
-                Group.bootstrap(directory, List.of("--bcrypt-cost=4"), Group.ours(), Group.real(), Group.real())) {
-            String at = endpoints(group, 0) + " --wait=0s";
-            String larger = keep(group, 3) + ",m3=http://127.0.0.1:1";
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of("--bcrypt-cost=4"), ours(), real(), real())) {
+            String at = endpoints(cluster, 0) + " --wait=0s";
+            String larger = keep(cluster, 3) + ",m3=http://127.0.0.1:1";
             // These three end at the first response, which a busy machine may delay beyond one attempt.
-            String patient = endpoints(group, 0);
+            String patient = endpoints(cluster, 0);
             assertThat(trim(larger, patient).success()).startsWith("Nothing to remove");
             assertRefused(trim("--keep=m0=http://127.0.0.1:1", patient), "the peer URL of none of the members");
-            assertRefused(trim(keep(group, 2) + ",m2=http://127.0.0.1:1", patient), "but another peer URL");
-            assertRefused(trim(keep(group, 2) + ",m9=http://127.0.0.1:1", at), "m9 is to stay, but is not a member");
+            assertRefused(trim(keep(cluster, 2) + ",m2=http://127.0.0.1:1", patient), "but another peer URL");
+            assertRefused(trim(keep(cluster, 2) + ",m9=http://127.0.0.1:1", at), "m9 is to stay, but is not a member");
 
             // The user is ignored while authentication is off.
             String root = at + " --user=root --password-file=" + Files.writeString(directory.resolve("pw"), "secret");
-            group.makeLeader(0);
-            group.member(1).kill();
-            assertRefused(trim(keep(group, 2), root), "is to stay, but does not serve");
-            group.member(2).kill();
-            assertThat(trim(keep(group, 3), at).success()).contains("without a quorum");
+            cluster.makeLeader(0);
+            cluster.member(1).kill();
+            assertRefused(trim(keep(cluster, 2), root), "is to stay, but does not serve");
+            cluster.member(2).kill();
+            assertThat(trim(keep(cluster, 3), at).success()).contains("without a quorum");
 
-            group.start(1);
-            group.makeLeader(0);
+            cluster.start(1);
+            cluster.makeLeader(0);
             for (String command : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
-                group.ctl(0, command.split(" ")).success();
+                cluster.ctl(0, command.split(" ")).success();
             }
             // Without a quorum nobody can log in.
-            group.member(1).kill();
-            assertThat(trim(keep(group, 3), root + " --if-running").success()).contains("no cluster serves");
+            cluster.member(1).kill();
+            assertThat(trim(keep(cluster, 3), root + " --if-running").success()).contains("no cluster serves");
 
             // A member that starts without a quorum does not even list the members.
-            ServerProcess alone = group.member(0);
+            ServerProcess alone = cluster.member(0);
             alone.kill();
-            alone.startInBackground(Group.LIMIT.multipliedBy(3));
+            alone.startInBackground(LIMIT.multipliedBy(3));
             alone.await(
                     "its diagnosis",
-                    Group.LIMIT,
-                    () -> Command.etcdutl("doctor", endpoints(group, 0)).out().contains("serves no clients yet"));
-            assertThat(trim(keep(group, 3), root + " --if-running").success()).contains("no cluster serves");
-            assertRefused(trim(keep(group, 1), root + " --if-running"), "the time of --wait is up");
+                    LIMIT,
+                    () -> Command.etcdutl("doctor", endpoints(cluster, 0)).out().contains("serves no clients yet"));
+            assertThat(trim(keep(cluster, 3), root + " --if-running").success()).contains("no cluster serves");
+            assertRefused(trim(keep(cluster, 1), root + " --if-running"), "the time of --wait is up");
         }
     }
 
@@ -148,8 +151,7 @@ class MemberTrimTest {
         Path key = directory.resolve("server.key");
         authority.write(ca);
         Authority.write(authority.server("EC", "127.0.0.1"), certificate, key);
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory).reserve()) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory).reserve()) {
             String url = "https://" + server.target();
             server.withFlags(
                             "--bcrypt-cost=4",
@@ -163,8 +165,7 @@ class MemberTrimTest {
                     "user add root:secret",
                     "user grant-role root root",
                     "auth enable")) {
-                Command.run(Command.etcdctl(server, (command + " --cacert=" + ca).split(" ")), Group.LIMIT)
-                        .success();
+                server.ctl((command + " --cacert=" + ca).split(" ")).success();
             }
             Path file = directory.resolve("password");
             String keep = "--keep=default=" + server.peerUrl();
@@ -180,20 +181,20 @@ class MemberTrimTest {
         }
     }
 
-    private static String keep(Group group, int count) {
+    private static String keep(LocalCluster cluster, int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> "m" + i + "=" + group.member(i).peerUrl())
+                .mapToObj(i -> "m" + i + "=" + cluster.member(i).peerUrl())
                 .collect(Collectors.joining(",", "--keep=", ""));
     }
 
-    private static String endpoints(Group group, int... members) {
+    private static String endpoints(LocalCluster cluster, int... members) {
         return IntStream.of(members)
-                .mapToObj(i -> group.member(i).clientUrl())
+                .mapToObj(i -> cluster.member(i).clientUrl())
                 .collect(Collectors.joining(",", "--endpoints=", ""));
     }
 
-    private static List<String> names(Group group) {
-        return group.ctlUntilDone(0, "member", "list")
+    private static List<String> names(LocalCluster cluster) {
+        return cluster.ctlUntilDone(0, "member", "list")
                 .lines()
                 .map(line -> line.split(", ", -1)[2])
                 .sorted()
@@ -209,11 +210,11 @@ class MemberTrimTest {
     /** The command looks names up in an empty file, so that it asks no name server. */
     private Command.Result trim(String keep, String flags) throws IOException {
         Path hosts = Files.writeString(directory.resolve("hosts"), "");
-        List<String> command = new ArrayList<>(
-                List.of(Programs.ours().resolveSibling("etcdutl").toString(), "member", "trim", keep));
+        List<String> command =
+                new ArrayList<>(List.of(ours().resolveSibling("etcdutl").toString(), "member", "trim", keep));
         command.addAll(List.of(flags.split(" ")));
         return Command.start(command, Map.of("CAIRN_JAVA_OPTS", "-Djdk.net.hosts.file=" + hosts), directory)
                 .input("")
-                .await(Group.LIMIT.multipliedBy(2));
+                .await(LIMIT.multipliedBy(2));
     }
 }

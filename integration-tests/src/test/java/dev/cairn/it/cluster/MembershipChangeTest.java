@@ -1,9 +1,14 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -27,70 +32,71 @@ class MembershipChangeTest {
     @Test
     @MostlyWaits
     void shouldGrowFromOneToThreeAndShrinkAgain() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            group.ctlUntilDone(0, "put", "alone", "v");
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            cluster.ctlUntilDone(0, "put", "alone", "v");
             for (int i = 1; i < 3; i++) {
-                join(group, group.prepare(Group.ours()));
-                assertThat(group.values(i, "alone")).containsExactly("v");
+                join(cluster, cluster.prepare(ours()));
+                assertThat(cluster.values(i, "alone")).containsExactly("v");
                 if (i == 1) {
                     // One of two is no quorum: nobody can be asked, and none is lost.
-                    assertThat(group.member(0).logTail()).doesNotContain("peer became inactive");
-                    assertThat(group.member(1).logTail()).doesNotContain("failed to reach the peer URL");
+                    assertThat(cluster.member(0).logTail()).doesNotContain("peer became inactive");
+                    assertThat(cluster.member(1).logTail()).doesNotContain("failed to reach the peer URL");
                 }
-                group.ctlUntilDone(i, "put", "with" + i, "v");
-                group.awaitEqualStores();
+                cluster.ctlUntilDone(i, "put", "with" + i, "v");
+                cluster.awaitEqualStores();
             }
-            assertThat(group.ctlUntilDone(2, "member", "list").lines()).hasSize(3);
+            assertThat(cluster.ctlUntilDone(2, "member", "list").lines()).hasSize(3);
 
-            String third = group.id(2);
-            group.changeUntilDone("member", "remove", third);
-            assertThat(group.member(2).awaitEnd(Group.LIMIT)).isZero();
-            assertThat(group.member(2).logTail()).contains("the member has been permanently removed from the cluster");
+            String third = cluster.id(2);
+            cluster.changeUntilDone("member", "remove", third);
+            assertThat(cluster.member(2).awaitEnd(LIMIT)).isZero();
+            assertThat(cluster.member(2).logTail())
+                    .contains("the member has been permanently removed from the cluster");
             // A removed member cannot start again.
-            assertThat(group.member(2).tryStart(Duration.ofSeconds(30))).isNotNull();
-            group.ctlUntilDone(0, "put", "without", "v");
-            assertThat(group.values(1, "without")).containsExactly("v");
+            assertThat(cluster.member(2).tryStart(Duration.ofSeconds(30))).isNotNull();
+            cluster.ctlUntilDone(0, "put", "without", "v");
+            assertThat(cluster.values(1, "without")).containsExactly("v");
         }
     }
 
     @Test
     @MostlyWaits
     void shouldPromoteALearnerThroughAFollower() {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
-            group.ctlUntilDone(0, "put", "k", "v");
-            int learner = group.prepare(Group.ours());
-            group.changeUntilDone(
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+            cluster.ctlUntilDone(0, "put", "k", "v");
+            int learner = cluster.prepare(ours());
+            cluster.changeUntilDone(
                     "member",
                     "add",
                     "m3",
                     "--learner",
-                    "--peer-urls=" + group.member(learner).peerUrl());
-            int follower = (group.awaitLeader() + 1) % 3;
-            String id = group.ctlUntilDone(0, "member", "list")
+                    "--peer-urls=" + cluster.member(learner).peerUrl());
+            int follower = (cluster.awaitLeader() + 1) % 3;
+            String id = cluster.ctlUntilDone(0, "member", "list")
                     .lines()
-                    .filter(line -> line.contains(group.member(learner).peerUrl()))
+                    .filter(line -> line.contains(cluster.member(learner).peerUrl()))
                     .findFirst()
                     .orElseThrow()
                     .split(",")[0];
-            assertThat(group.ctl(follower, "member", "promote", id).err())
+            assertThat(cluster.ctl(follower, "member", "promote", id).err())
                     .contains("can only promote a learner member which is in sync with leader");
 
-            group.member(learner).withFlags(group.flags(learner, "existing"));
-            group.start(learner);
-            assertThat(group.ctl(learner, "get", "k").err()).contains("rpc not supported for learner");
-            assertThatThrownBy(() -> health(group, learner)).hasMessageContaining("rpc not supported for learner");
-            await().atMost(Group.LIMIT)
+            cluster.member(learner).withFlags(cluster.flags(learner, "existing"));
+            cluster.start(learner);
+            assertThat(cluster.ctl(learner, "get", "k").err()).contains("rpc not supported for learner");
+            assertThatThrownBy(() -> health(cluster, learner)).hasMessageContaining("rpc not supported for learner");
+            await().atMost(LIMIT)
                     .pollInterval(Duration.ofMillis(500))
-                    .until(() -> group.ctl(follower, "member", "promote", id).exit() == 0);
-            assertThat(group.values(learner, "k")).containsExactly("v");
-            assertThat(health(group, learner)).isEqualTo(ServingStatus.SERVING);
-            group.makeLeader(learner);
-            group.awaitEqualStores();
+                    .until(() -> cluster.ctl(follower, "member", "promote", id).exit() == 0);
+            assertThat(cluster.values(learner, "k")).containsExactly("v");
+            assertThat(health(cluster, learner)).isEqualTo(ServingStatus.SERVING);
+            cluster.makeLeader(learner);
+            cluster.awaitEqualStores();
         }
     }
 
-    private static ServingStatus health(Group group, int member) {
-        try (Client client = new Client(group.member(member))) {
+    private static ServingStatus health(LocalCluster cluster, int member) {
+        try (StubClient client = StubClient.retrying(cluster.member(member))) {
             return HealthGrpc.newBlockingStub(client.channel())
                     .check(HealthCheckRequest.getDefaultInstance())
                     .getStatus();
@@ -100,29 +106,30 @@ class MembershipChangeTest {
     @Test
     @MostlyWaits
     void shouldExplainHowToRejoinAfterDataLoss() {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
-            group.ctlUntilDone(0, "put", "k", "v");
-            String id = group.id(2);
-            group.member(2).kill();
-            group.member(2).withoutData();
-            assertThat(group.member(2).tryStart(Duration.ofSeconds(30))).isNotNull();
-            assertThat(group.member(2).logTail())
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+            cluster.ctlUntilDone(0, "put", "k", "v");
+            String id = cluster.id(2);
+            cluster.member(2).kill();
+            cluster.member(2).withoutData();
+            assertThat(cluster.member(2).tryStart(Duration.ofSeconds(30))).isNotNull();
+            assertThat(cluster.member(2).logTail())
                     .contains("member " + id + " has already been bootstrapped")
                     .contains("etcdctl member remove " + id + ", etcdctl member add m2 --peer-urls="
-                            + group.member(2).peerUrl());
-            group.changeUntilDone("member", "remove", id);
-            join(group, 2);
-            assertThat(group.values(2, "k")).containsExactly("v");
+                            + cluster.member(2).peerUrl());
+            cluster.changeUntilDone("member", "remove", id);
+            join(cluster, 2);
+            assertThat(cluster.values(2, "k")).containsExactly("v");
         }
     }
 
     @Test
     void shouldRejectAnUnknownMember() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            int stranger = group.prepare(Group.ours());
-            group.member(stranger).withFlags(group.flags(stranger, "existing"));
-            assertThat(group.member(stranger).tryStart(Duration.ofSeconds(30))).isNotNull();
-            assertThat(group.member(stranger).logTail())
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            int stranger = cluster.prepare(ours());
+            cluster.member(stranger).withFlags(cluster.flags(stranger, "existing"));
+            assertThat(cluster.member(stranger).tryStart(Duration.ofSeconds(30)))
+                    .isNotNull();
+            assertThat(cluster.member(stranger).logTail())
                     .contains("error validating peerURLs")
                     .contains("member count is unequal");
         }
@@ -132,26 +139,26 @@ class MembershipChangeTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void shouldJoinAClusterOfTheOtherImplementation(boolean oursBootstraps) {
-        Path initialMember = oursBootstraps ? Group.ours() : Group.real();
-        Path joiner = oursBootstraps ? Group.real() : Group.ours();
-        try (Group group = Group.bootstrap(directory, initialMember)) {
-            group.ctlUntilDone(0, "put", "before", "v");
-            int joined = group.prepare(joiner);
-            join(group, joined);
-            assertThat(group.values(joined, "before")).containsExactly("v");
-            group.makeLeader(joined);
-            group.ctlUntilDone(0, "put", "after", "v");
-            group.awaitEqualStores();
+        Path initialMember = oursBootstraps ? ours() : real();
+        Path joiner = oursBootstraps ? real() : ours();
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, initialMember)) {
+            cluster.ctlUntilDone(0, "put", "before", "v");
+            int joined = cluster.prepare(joiner);
+            join(cluster, joined);
+            assertThat(cluster.values(joined, "before")).containsExactly("v");
+            cluster.makeLeader(joined);
+            cluster.ctlUntilDone(0, "put", "after", "v");
+            cluster.awaitEqualStores();
         }
     }
 
-    private static void join(Group group, int member) {
-        group.changeUntilDone(
+    private static void join(LocalCluster cluster, int member) {
+        cluster.changeUntilDone(
                 "member",
                 "add",
                 "m" + member,
-                "--peer-urls=" + group.member(member).peerUrl());
-        group.member(member).withFlags(group.flags(member, "existing"));
-        group.start(member);
+                "--peer-urls=" + cluster.member(member).peerUrl());
+        cluster.member(member).withFlags(cluster.flags(member, "existing"));
+        cluster.start(member);
     }
 }

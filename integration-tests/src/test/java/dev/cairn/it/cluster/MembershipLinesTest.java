@@ -1,8 +1,10 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -38,26 +40,27 @@ class MembershipLinesTest {
     }
 
     private void changeMembership(Path program) {
-        try (Group group = Group.bootstrap(directory, program, program, program)) {
-            refusePromotion(group, group.member(group.prepare(program)).peerUrl());
-            refuseChangesWithoutAMember(group, group.member(3).peerUrl());
-            removeLeader(group);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, program, program, program)) {
+            refusePromotion(cluster, cluster.member(cluster.prepare(program)).peerUrl());
+            refuseChangesWithoutAMember(cluster, cluster.member(3).peerUrl());
+            removeLeader(cluster);
         }
     }
 
-    private static void refusePromotion(Group group, String peerUrl) {
-        group.changeUntilDone("member", "add", "m3", "--learner", "--peer-urls=" + peerUrl);
-        String learner = group.ctlUntilDone(0, "member", "list")
+    private static void refusePromotion(LocalCluster cluster, String peerUrl) {
+        cluster.changeUntilDone("member", "add", "m3", "--learner", "--peer-urls=" + peerUrl);
+        String learner = cluster.ctlUntilDone(0, "member", "list")
                 .lines()
                 .filter(line -> line.contains(peerUrl))
                 .findFirst()
                 .orElseThrow()
                 .split(",")[0];
-        assertThat(group.ctl(group.awaitLeader(), "member", "promote", learner).exit())
+        assertThat(cluster.ctl(cluster.awaitLeader(), "member", "promote", learner)
+                        .exit())
                 .isNotZero();
-        group.changeUntilDone("member", "remove", learner);
+        cluster.changeUntilDone("member", "remove", learner);
         awaitMessages(
-                group,
+                cluster,
                 "added member",
                 "added remote peer",
                 "rejecting promote learner: learner is not ready",
@@ -65,52 +68,51 @@ class MembershipLinesTest {
                 "removed remote peer");
     }
 
-    private static void refuseChangesWithoutAMember(Group group, String peerUrl) {
-        int leader = group.awaitLeader();
+    private static void refuseChangesWithoutAMember(LocalCluster cluster, String peerUrl) {
+        int leader = cluster.awaitLeader();
         int lost = (leader + 1) % 3;
-        String healthy = group.id((leader + 2) % 3);
-        int before = group.member(leader).log().length();
-        group.member(lost).kill();
-        await().atMost(Group.LIMIT)
-                .until(() -> group.member(leader).log().indexOf("peer became inactive", before) >= 0);
+        String healthy = cluster.id((leader + 2) % 3);
+        int before = cluster.member(leader).log().length();
+        cluster.member(lost).kill();
+        await().atMost(LIMIT).until(() -> cluster.member(leader).log().indexOf("peer became inactive", before) >= 0);
 
-        assertThat(group.ctl(leader, "member", "add", "m3", "--peer-urls=" + peerUrl)
+        assertThat(cluster.ctl(leader, "member", "add", "m3", "--peer-urls=" + peerUrl)
                         .exit())
                 .isNotZero();
-        assertThat(group.ctl(leader, "member", "remove", healthy).exit()).isNotZero();
+        assertThat(cluster.ctl(leader, "member", "remove", healthy).exit()).isNotZero();
         awaitMessages(
-                group,
+                cluster,
                 "rejecting member add request; local member has not been connected to majority peers, "
                         + "reconfigure breaks active quorum",
                 "rejecting member remove request; local member has not been connected to all peers, "
                         + "reconfigure breaks active quorum");
-        group.member(lost).start();
+        cluster.member(lost).start();
     }
 
-    private static void removeLeader(Group group) {
-        int leader = group.awaitLeader();
-        String id = group.id(leader);
-        ServerProcess removed = group.member(leader);
-        await().atMost(Group.LIMIT).until(() -> {
-            group.ctl((leader + 1) % 3, "member", "remove", id);
+    private static void removeLeader(LocalCluster cluster) {
+        int leader = cluster.awaitLeader();
+        String id = cluster.id(leader);
+        ServerProcess removed = cluster.member(leader);
+        await().atMost(LIMIT).until(() -> {
+            cluster.ctl((leader + 1) % 3, "member", "remove", id);
             return removed.log().contains(REMOVED);
         });
-        assertThat(removed.awaitEnd(Group.LIMIT)).isNotNull();
+        assertThat(removed.awaitEnd(LIMIT)).isNotNull();
         assertThat(removed.log()).contains(DELETE_DATA);
 
         int before = removed.log().length();
-        assertThat(removed.tryStart(Group.LIMIT)).isNotNull();
+        assertThat(removed.tryStart(LIMIT)).isNotNull();
         assertThat(removed.log().substring(before)).contains(REMOVED, DELETE_DATA);
     }
 
-    private static void awaitMessages(Group group, String... messages) {
+    private static void awaitMessages(LocalCluster cluster, String... messages) {
         for (String message : messages) {
-            await().atMost(Group.LIMIT)
-                    .untilAsserted(() -> assertThat(logs(group)).contains("\"msg\":\"" + message + "\""));
+            await().atMost(LIMIT)
+                    .untilAsserted(() -> assertThat(logs(cluster)).contains("\"msg\":\"" + message + "\""));
         }
     }
 
-    private static String logs(Group group) {
-        return IntStream.range(0, 3).mapToObj(i -> group.member(i).log()).collect(Collectors.joining());
+    private static String logs(LocalCluster cluster) {
+        return IntStream.range(0, 3).mapToObj(i -> cluster.member(i).log()).collect(Collectors.joining());
     }
 }

@@ -1,8 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.load.Load;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -36,69 +40,68 @@ class MigrationTest {
     @Tag("mixes")
     void shouldMigrateToUsAndBackUnderLoad() {
         long seed = Seed.choose();
-        try (Group group = Group.bootstrap(directory, FLAGS, Group.real(), Group.real(), Group.real());
-                Load load = Load.start(group.targets(), seed)) {
-            load.awaitMore(RESPONSES, Group.LIMIT);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, FLAGS, real(), real(), real());
+                Load load = Load.start(cluster.targets(), seed)) {
+            load.awaitMore(RESPONSES, LIMIT);
             for (int i = 0; i < 3; i++) {
-                takeOver(group, i);
-                load.awaitService(i, Group.LIMIT);
-                load.awaitMore(RESPONSES, Group.LIMIT);
+                takeOver(cluster, i);
+                load.awaitService(i, LIMIT);
+                load.awaitMore(RESPONSES, LIMIT);
             }
-            group.makeLeader(0);
-            load.awaitMore(RESPONSES, Group.LIMIT);
+            cluster.makeLeader(0);
+            load.awaitMore(RESPONSES, LIMIT);
             for (int i = 0; i < 3; i++) {
                 // Makes one of our members the leader, as long as there is one.
-                group.makeLeader((i + 1) % 3);
+                cluster.makeLeader((i + 1) % 3);
                 if (i == 1) {
-                    replaceByEtcd(group, i);
+                    replaceByEtcd(cluster, i);
                 } else {
-                    giveBack(group, i);
+                    giveBack(cluster, i);
                 }
-                load.awaitService(i, Group.LIMIT);
-                load.awaitMore(RESPONSES, Group.LIMIT);
+                load.awaitService(i, LIMIT);
+                load.awaitMore(RESPONSES, LIMIT);
             }
-            System.out.println(load.finish(Group.LIMIT));
-            assertThat(load.longestFailing()).isLessThan(Group.LIMIT);
-            group.awaitEqualStores();
+            System.out.println(load.finish(LIMIT));
+            assertThat(load.longestFailing()).isLessThan(LIMIT);
+            cluster.awaitEqualStores();
         } catch (AssertionError e) {
             throw new AssertionError("the same clients again: -Dcairn.seed=" + seed, e);
         }
     }
 
     /** Name, flags, addresses and data directory stay the same; only the program is replaced. */
-    private static void takeOver(Group group, int member) {
-        assertThat(group.member(member).terminate(Duration.ofSeconds(30))).isIn(0, 143);
-        group.member(member).withProgram(Group.ours());
-        group.start(member);
-        assertThat(group.member(member).logTail()).contains("taking over the data directory");
+    private static void takeOver(LocalCluster cluster, int member) {
+        assertThat(cluster.member(member).terminate(Duration.ofSeconds(30))).isIn(0, 143);
+        cluster.member(member).withProgram(ours()).start();
+        assertThat(cluster.member(member).logTail()).contains("taking over the data directory");
     }
 
     /** The same in the other direction, after the data directory has been exported. */
-    private static void giveBack(Group group, int member) {
-        ServerProcess server = group.member(member);
+    private static void giveBack(LocalCluster cluster, int member) {
+        ServerProcess server = cluster.member(member);
         assertThat(server.terminate(Duration.ofSeconds(30))).isIn(0, 143);
         Etcdutl.ours("export", "--data-dir=" + server.dataDirectory()).success();
-        server.withProgram(Group.real());
-        group.start(member);
+        server.withProgram(real());
+        cluster.start(member);
     }
 
     /** Removes the member and adds an etcd without data at the same addresses. */
-    private static void replaceByEtcd(Group group, int member) {
+    private static void replaceByEtcd(LocalCluster cluster, int member) {
         int asked = (member + 1) % 3;
-        group.changeUntilDone(asked, "member", "remove", group.id(member));
-        assertThat(group.member(member).awaitEnd(Group.LIMIT)).isZero();
-        group.changeUntilDone(
+        cluster.changeUntilDone(asked, "member", "remove", cluster.id(member));
+        assertThat(cluster.member(member).awaitEnd(LIMIT)).isZero();
+        cluster.changeUntilDone(
                 asked,
                 "member",
                 "add",
                 "m" + member,
-                "--peer-urls=" + group.member(member).peerUrl());
-        group.member(member)
-                .withProgram(Group.real())
+                "--peer-urls=" + cluster.member(member).peerUrl());
+        cluster.member(member)
+                .withProgram(real())
                 .withoutData()
-                .withFlags(group.flags(member, "existing", FLAGS.toArray(String[]::new)));
-        group.start(member);
-        assertThat(List.of(group.member(member).logTail().split("\n")))
+                .withFlags(cluster.flags(member, "existing", FLAGS.toArray(String[]::new)));
+        cluster.start(member);
+        assertThat(List.of(cluster.member(member).logTail().split("\n")))
                 .anyMatch(line -> line.contains("receiving database snapshot"));
     }
 }

@@ -1,15 +1,21 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.PeerTls;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -46,12 +52,12 @@ class MixedGroupTest {
         }
 
         private Path server(int member) {
-            return isOurs(member) ? Group.ours() : Group.real();
+            return isOurs(member) ? ours() : real();
         }
 
         /** The joining member uses the implementation that is in the minority. */
         private Path joiner() {
-            return name().replace("C", "").length() == 2 ? Group.ours() : Group.real();
+            return name().replace("C", "").length() == 2 ? ours() : real();
         }
 
         /** The member that leads while the fourth one joins; it uses the other implementation. */
@@ -101,127 +107,126 @@ class MixedGroupTest {
     }
 
     private void runAllSteps(Mix mix) throws Exception {
-        try (Group group =
-                Group.bootstrap(directory, mix.peerTls, FLAGS, mix.server(0), mix.server(1), mix.server(2))) {
-            addUsers(group);
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, FLAGS, mix.peerTls, mix.server(0), mix.server(1), mix.server(2))) {
+            addUsers(cluster);
             for (int leader = 0; leader < 3; leader++) {
-                group.makeLeader(leader);
-                checkWritesAndReads(group, leader);
-                checkLeases(group, leader);
-                long brief = grantBrief(group, leader);
-                checkAuth(group, leader);
-                checkCompaction(group, leader);
-                checkCatchUpBySnapshot(group, leader);
-                checkExpiry(group, brief);
+                cluster.makeLeader(leader);
+                checkWritesAndReads(cluster, leader);
+                checkLeases(cluster, leader);
+                long brief = grantBrief(cluster, leader);
+                checkAuth(cluster, leader);
+                checkCompaction(cluster, leader);
+                checkCatchUpBySnapshot(cluster, leader);
+                checkExpiry(cluster, brief);
                 if (leader == mix.host()) {
-                    checkMembershipChange(group, mix.joiner());
+                    checkMembershipChange(cluster, mix.joiner());
                 }
             }
-            checkBackendQuota(group, mix);
-            checkRestartOfAll(group);
+            checkBackendQuota(cluster, mix);
+            checkRestartOfAll(cluster);
         }
     }
 
-    private static void checkWritesAndReads(Group group, int leader) {
+    private static void checkWritesAndReads(LocalCluster cluster, int leader) {
         for (int i = 0; i < 3; i++) {
             String key = "l" + leader + "m" + i;
-            group.client(i).put(key, key, 0);
+            cluster.client(i).put(key, key);
             for (int reader = 0; reader < 3; reader++) {
-                assertThat(group.client(reader).values(key, "")).containsExactly(key);
+                assertThat(cluster.client(reader).values(key, "")).containsExactly(key);
             }
         }
-        group.awaitEqualStores();
+        cluster.awaitEqualStores();
         for (int i = 0; i < 3; i++) {
-            Client client = group.client(i);
+            StubClient client = cluster.client(i);
             assertThat(client.status().getVersion()).isEqualTo("3.7.5");
             // The cluster determines the storage version of all members; a real etcd checks it every five seconds.
             await("the storage version of m" + i)
-                    .atMost(Group.LIMIT)
+                    .atMost(LIMIT)
                     .until(() -> client.status().getStorageVersion().equals("3.7.0"));
         }
     }
 
-    private static void checkLeases(Group group, int leader) {
+    private static void checkLeases(LocalCluster cluster, int leader) {
         for (int i = 0; i < 3; i++) {
             String key = "leased-" + leader + i;
-            long lease = group.client(i).grant(600);
-            group.client((i + 1) % 3).put(key, "v", lease);
-            assertThat(group.client((i + 1) % 3).keepAlive(lease)).isEqualTo(600);
-            assertThat(group.client((i + 2) % 3).timeToLive(lease).getKeysList())
+            long lease = cluster.client(i).grant(600);
+            cluster.client((i + 1) % 3).put(key, "v", lease);
+            assertThat(cluster.client((i + 1) % 3).keepAlive(lease)).isEqualTo(600);
+            assertThat(cluster.client((i + 2) % 3).timeToLive(lease).getKeysList())
                     .containsExactly(ByteString.copyFromUtf8(key));
             if (i != leader) {
-                group.client((i + 2) % 3).revoke(lease);
-                assertThat(group.client(i).values(key, "")).isEmpty();
+                cluster.client((i + 2) % 3).revoke(lease);
+                assertThat(cluster.client(i).values(key, "")).isEmpty();
             }
         }
-        group.awaitEqualStores();
+        cluster.awaitEqualStores();
     }
 
     /** Grants a short lease with a key that is never renewed. */
-    private static long grantBrief(Group group, int leader) {
-        long lease = group.client((leader + 1) % 3).grant(2);
-        group.client((leader + 2) % 3).put("brief", "v", lease);
+    private static long grantBrief(LocalCluster cluster, int leader) {
+        long lease = cluster.client((leader + 1) % 3).grant(2);
+        cluster.client((leader + 2) % 3).put("brief", "v", lease);
         return lease;
     }
 
-    private static void checkExpiry(Group group, long lease) {
+    private static void checkExpiry(LocalCluster cluster, long lease) {
         for (int i = 0; i < 3; i++) {
             int asked = i;
-            await("the end of the lease")
-                    .atMost(Group.LIMIT)
-                    .pollDelay(Duration.ZERO)
-                    .until(() -> group.client(asked).values("brief", "").isEmpty());
-            assertThat(group.client(i).timeToLive(lease).getTTL()).isEqualTo(-1);
+            poll("the end of the lease")
+                    .until(() -> cluster.client(asked).values("brief", "").isEmpty());
+            assertThat(cluster.client(i).timeToLive(lease).getTTL()).isEqualTo(-1);
         }
-        group.awaitEqualStores();
+        cluster.awaitEqualStores();
     }
 
-    private static void addUsers(Group group) {
-        group.ctlUntilDone(0, "user", "add", "root:secret");
-        group.ctlUntilDone(1, "user", "grant-role", "root", "root");
-        group.ctlUntilDone(2, "role", "add", "some");
-        group.ctlUntilDone(0, "role", "grant-permission", "some", "readwrite", "a", "b");
-        group.ctlUntilDone(1, "user", "add", "somebody:secret");
-        group.ctlUntilDone(2, "user", "grant-role", "somebody", "some");
+    private static void addUsers(LocalCluster cluster) {
+        cluster.ctlUntilDone(0, "user", "add", "root:secret");
+        cluster.ctlUntilDone(1, "user", "grant-role", "root", "root");
+        cluster.ctlUntilDone(2, "role", "add", "some");
+        cluster.ctlUntilDone(0, "role", "grant-permission", "some", "readwrite", "a", "b");
+        cluster.ctlUntilDone(1, "user", "add", "somebody:secret");
+        cluster.ctlUntilDone(2, "user", "grant-role", "somebody", "some");
     }
 
-    private static void checkAuth(Group group, int leader) {
-        group.ctlUntilDone((leader + 1) % 3, "auth", "enable");
+    private static void checkAuth(LocalCluster cluster, int leader) {
+        cluster.ctlUntilDone((leader + 1) % 3, "auth", "enable");
         for (int i = 0; i < 3; i++) {
-            group.ctlUntilDone(i, "--user=somebody:secret", "put", ALLOWED, "by m" + i);
-            assertThat(group.ctl(i, "--user=somebody:secret", "put", "b1", "v").err())
+            cluster.ctlUntilDone(i, "--user=somebody:secret", "put", ALLOWED, "by m" + i);
+            assertThat(cluster.ctl(i, "--user=somebody:secret", "put", "b1", "v")
+                            .err())
                     .contains("etcdserver: permission denied");
         }
-        assertThat(group.ctl(leader, "put", ALLOWED, "v").err()).contains("etcdserver: user name is empty");
+        assertThat(cluster.ctl(leader, "put", ALLOWED, "v").err()).contains("etcdserver: user name is empty");
         int other = (leader + 2) % 3;
-        assertThat(group.ctl(other, "--user=somebody:wrong", "get", ALLOWED).err())
+        assertThat(cluster.ctl(other, "--user=somebody:wrong", "get", ALLOWED).err())
                 .contains("authentication failed, invalid user ID or password");
-        assertThat(group.ctl(other, "--user=somebody:secret", "user", "list").err())
+        assertThat(cluster.ctl(other, "--user=somebody:secret", "user", "list").err())
                 .contains("etcdserver: permission denied");
-        group.ctlUntilDone(other, "--user=root:secret", "auth", "disable");
+        cluster.ctlUntilDone(other, "--user=root:secret", "auth", "disable");
         for (int i = 0; i < 3; i++) {
             // Retries until the member has learned that authentication is disabled.
-            assertThat(group.values(i, ALLOWED)).containsExactly("by m2");
+            assertThat(cluster.values(i, ALLOWED)).containsExactly("by m2");
         }
-        group.awaitEqualStores();
+        cluster.awaitEqualStores();
     }
 
     /**
      * After the compaction, the leader compares the digests that all members have stored for it, and those of the whole
      * stores.
      */
-    private static void checkCompaction(Group group, int leader) {
-        String log = group.member(leader).log();
+    private static void checkCompaction(LocalCluster cluster, int leader) {
+        String log = cluster.member(leader).log();
         int stores = count(log, "finished peer corruption check");
         int compactions = count(log, "successfully checked hash on whole cluster");
-        group.client((leader + 1) % 3).compact(group.client(leader).revision());
-        group.awaitEqualStores();
-        await("checks by m" + leader).atMost(Group.LIMIT).until(() -> {
-            String now = group.member(leader).log();
+        cluster.client((leader + 1) % 3).compact(cluster.client(leader).revision());
+        cluster.awaitEqualStores();
+        await("checks by m" + leader).atMost(LIMIT).until(() -> {
+            String now = cluster.member(leader).log();
             return count(now, "finished peer corruption check") > stores
                     && count(now, "successfully checked hash on whole cluster") > compactions;
         });
-        assertNoAlarm(group);
+        assertNoAlarm(cluster);
     }
 
     private static int count(String text, String part) {
@@ -232,108 +237,106 @@ class MixedGroupTest {
         return count;
     }
 
-    private static void assertNoAlarm(Group group) {
+    private static void assertNoAlarm(LocalCluster cluster) {
         for (int i = 0; i < 3; i++) {
-            assertThat(group.client(i).alarms()).isEmpty();
+            assertThat(cluster.client(i).alarms()).isEmpty();
         }
     }
 
     /** The next member is killed, misses more entries than the log keeps, and receives a snapshot. */
-    private static void checkCatchUpBySnapshot(Group group, int leader) throws Exception {
+    private static void checkCatchUpBySnapshot(LocalCluster cluster, int leader) throws Exception {
         int away = (leader + 1) % 3;
-        group.member(away).kill();
-        group.client((leader + 2) % 3).put("without-" + away, "v", 0);
-        long lease = group.client(leader).grant(1000);
-        group.client(leader).putMany("missed-" + leader + "-", MISSED);
-        group.client(leader).compact(group.client(leader).revision() - MISSED / 2);
-        group.start(away);
-        assertThat(group.member(away).logTail()).contains("receiving database snapshot");
-        group.awaitEqualStores();
-        assertThat(group.client(away).values("without-" + away, "")).containsExactly("v");
-        assertThat(group.client(away).timeToLive(lease).getTTL()).isBetween(900L, 1000L);
+        cluster.member(away).kill();
+        cluster.client((leader + 2) % 3).put("without-" + away, "v");
+        long lease = cluster.client(leader).grant(1000);
+        cluster.client(leader).putMany("missed-" + leader + "-", MISSED);
+        cluster.client(leader).compact(cluster.client(leader).revision() - MISSED / 2);
+        cluster.start(away);
+        assertThat(cluster.member(away).logTail()).contains("receiving database snapshot");
+        cluster.awaitEqualStores();
+        assertThat(cluster.client(away).values("without-" + away, "")).containsExactly("v");
+        assertThat(cluster.client(away).timeToLive(lease).getTTL()).isBetween(900L, 1000L);
         for (String table : List.of("user list", "member list")) {
-            assertSameList(group, away, leader, table);
+            assertSameList(cluster, away, leader, table);
         }
         // Retried, since the short lease may expire between the two calls.
         await("leases at m" + away)
-                .atMost(Group.LIMIT)
-                .untilAsserted(() -> assertSameList(group, away, leader, "lease list"));
-        group.client(away).put("back-" + away, "v", 0);
-        assertThat(group.client(leader).values("back-" + away, "")).containsExactly("v");
-        group.awaitEqualStores();
-        assertNoAlarm(group);
+                .atMost(LIMIT)
+                .untilAsserted(() -> assertSameList(cluster, away, leader, "lease list"));
+        cluster.client(away).put("back-" + away, "v");
+        assertThat(cluster.client(leader).values("back-" + away, "")).containsExactly("v");
+        cluster.awaitEqualStores();
+        assertNoAlarm(cluster);
     }
 
-    private static void assertSameList(Group group, int one, int other, String table) {
-        assertThat(group.ctlUntilDone(one, table.split(" ")).lines())
+    private static void assertSameList(LocalCluster cluster, int one, int other, String table) {
+        assertThat(cluster.ctlUntilDone(one, table.split(" ")).lines())
                 .containsExactlyInAnyOrderElementsOf(
-                        group.ctlUntilDone(other, table.split(" ")).lines().toList());
+                        cluster.ctlUntilDone(other, table.split(" ")).lines().toList());
     }
 
     /** A fourth member joins as a learner, is promoted, leads and is removed. */
-    private static void checkMembershipChange(Group group, Path server) {
-        int joiner = group.prepare(server);
-        group.changeUntilDone(
+    private static void checkMembershipChange(LocalCluster cluster, Path server) {
+        int joiner = cluster.prepare(server);
+        cluster.changeUntilDone(
                 "member",
                 "add",
                 "m" + joiner,
                 "--learner",
-                "--peer-urls=" + group.member(joiner).peerUrl());
-        group.member(joiner).withFlags(group.flags(joiner, "existing", FLAGS.toArray(String[]::new)));
-        group.start(joiner);
-        assertThatThrownBy(() -> group.client(joiner).values("l0m0", ""))
+                "--peer-urls=" + cluster.member(joiner).peerUrl());
+        cluster.member(joiner).withFlags(cluster.flags(joiner, "existing", FLAGS.toArray(String[]::new)));
+        cluster.start(joiner);
+        assertThatThrownBy(() -> cluster.client(joiner).values("l0m0", ""))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessageContaining("rpc not supported for learner");
-        String id = Long.toHexString(group.client(joiner).status().getHeader().getMemberId());
-        group.ctlUntilDone(1, "member", "promote", id);
-        group.makeLeader(joiner);
+        String id = Long.toHexString(cluster.client(joiner).status().getHeader().getMemberId());
+        cluster.ctlUntilDone(1, "member", "promote", id);
+        cluster.makeLeader(joiner);
         for (int i = 0; i < 4; i++) {
-            group.client(i).put("four-" + i, "v", 0);
+            cluster.client(i).put("four-" + i, "v");
         }
-        assertThat(group.client(joiner).values("four-0", "four-9")).hasSize(4);
-        group.awaitEqualStores();
-        group.changeUntilDone("member", "remove", id);
-        assertThat(group.member(joiner).awaitEnd(Group.LIMIT)).isZero();
-        group.client(2).put("three", "again", 0);
-        assertThat(group.client(1).values("three", "")).containsExactly("again");
-        assertThat(group.ctlUntilDone(2, "member", "list").lines()).hasSize(3);
-        group.awaitEqualStores();
+        assertThat(cluster.client(joiner).values("four-0", "four-9")).hasSize(4);
+        cluster.awaitEqualStores();
+        cluster.changeUntilDone("member", "remove", id);
+        assertThat(cluster.member(joiner).awaitEnd(LIMIT)).isZero();
+        cluster.client(2).put("three", "again");
+        assertThat(cluster.client(1).values("three", "")).containsExactly("again");
+        assertThat(cluster.ctlUntilDone(2, "member", "list").lines()).hasSize(3);
+        cluster.awaitEqualStores();
     }
 
-    private static void checkBackendQuota(Group group, Mix mix) {
+    private static void checkBackendQuota(LocalCluster cluster, Mix mix) {
         // etcd's size lags until its next commit, so only a Cairn member is sure to refuse a write beyond the quota.
         int writesMax = QUOTA_IN_BIGS;
         while (!mix.isOurs(writesMax % 3)) {
             writesMax++;
         }
-        assertThat(fill(group, writesMax + 1)).isBetween(1, writesMax);
+        assertThat(fill(cluster, writesMax + 1)).isBetween(1, writesMax);
         for (int i = 0; i < 3; i++) {
             int asked = i;
-            await("the alarm at m" + i)
-                    .atMost(Group.LIMIT)
-                    .pollDelay(Duration.ZERO)
-                    .until(() -> group.client(asked).alarms().contains(AlarmType.NOSPACE));
-            assertThatThrownBy(() -> group.client(asked).put("small", "v", 0))
+            poll("the alarm at m" + i)
+                    .until(() -> cluster.client(asked).alarms().contains(AlarmType.NOSPACE));
+            assertThatThrownBy(() -> cluster.client(asked).put("small", "v"))
                     .hasMessageContaining("etcdserver: mvcc: database space exceeded");
         }
-        group.client(1).delete("big", "bih");
-        group.client(2).compact(group.client(2).revision());
+        cluster.client(1).delete("big", "bih");
+        cluster.client(2).compact(cluster.client(2).revision());
         // Only the member that received the compaction request has waited for it. On the other members, a
         // defragmentation frees no space until the compaction has finished, so it is repeated.
-        await("room").atMost(Group.LIMIT).pollDelay(Duration.ZERO).until(() -> makeRoom(group));
-        assertNoAlarm(group);
-        group.awaitEqualStores();
+        poll("room").until(() -> makeRoom(cluster));
+        assertNoAlarm(cluster);
+        cluster.awaitEqualStores();
     }
 
     /** Frees space like an operator would; returns whether all members accept writes afterwards. */
-    private static boolean makeRoom(Group group) {
+    private static boolean makeRoom(LocalCluster cluster) {
         for (int i = 0; i < 3; i++) {
-            group.ctlUntilDone(i, "defrag");
+            cluster.ctlUntilDone(i, "defrag");
         }
-        group.ctlUntilDone(0, "alarm", "disarm");
+        cluster.ctlUntilDone(0, "alarm", "disarm");
         try {
             for (int i = 0; i < 3; i++) {
-                group.client(i).put("small-" + i, "v", 0);
+                cluster.client(i).put("small-" + i, "v");
             }
             return true;
         } catch (StatusRuntimeException e) {
@@ -343,10 +346,10 @@ class MixedGroupTest {
     }
 
     /** Writes through all members until one rejects a write; returns the number of accepted writes. */
-    private static int fill(Group group, int attempts) {
+    private static int fill(LocalCluster cluster, int attempts) {
         for (int i = 0; i < attempts; i++) {
             try {
-                group.client(i % 3).put("big-" + i, BIG);
+                cluster.client(i % 3).put("big-" + i, BIG);
             } catch (StatusRuntimeException e) {
                 assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
                 return i;
@@ -355,16 +358,16 @@ class MixedGroupTest {
         return attempts;
     }
 
-    private static void checkRestartOfAll(Group group) {
+    private static void checkRestartOfAll(LocalCluster cluster) {
         for (int i = 0; i < 3; i++) {
-            group.member(i).kill();
+            cluster.member(i).kill();
         }
-        group.start(0, 1, 2);
+        cluster.start(0, 1, 2);
         for (int i = 0; i < 3; i++) {
-            assertThat(group.client(i).values("without-", "without.")).hasSize(3);
-            assertThat(group.client(i).values("missed-", "missed.")).hasSize(3 * MISSED);
+            assertThat(cluster.client(i).values("without-", "without.")).hasSize(3);
+            assertThat(cluster.client(i).values("missed-", "missed.")).hasSize(3 * MISSED);
         }
-        group.awaitEqualStores();
-        assertNoAlarm(group);
+        cluster.awaitEqualStores();
+        assertNoAlarm(cluster);
     }
 }

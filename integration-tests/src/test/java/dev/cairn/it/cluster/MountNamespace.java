@@ -1,5 +1,6 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.cairn.it.process.Command;
@@ -14,7 +15,7 @@ final class MountNamespace {
     /** Skips the test if it cannot mount on this directory. */
     static void assumeAvailable(Path directory) {
         List<String> probe = command("-t tmpfs", directory, "true");
-        assumeTrue(Command.run(probe, Group.LIMIT).exit() == 0, "Skipped: needs a mount namespace");
+        assumeTrue(Command.run(probe, LIMIT).exit() == 0, "Skipped: needs a mount namespace");
     }
 
     /** @param options those of {@code mount}, which gets the directory as source and as target */

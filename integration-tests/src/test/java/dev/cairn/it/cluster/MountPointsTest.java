@@ -1,7 +1,11 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -31,7 +35,7 @@ class MountPointsTest {
 
     @Test
     void shouldCreateAndRecoverALogOnAMountPoint() throws IOException {
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory)) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory)) {
             Path wal = Files.createDirectories(server.dataDirectory().resolve("member/wal"));
             Files.createDirectory(wal.resolve("lost+found"));
             server.through(mounting(wal).toArray(String[]::new));
@@ -45,17 +49,17 @@ class MountPointsTest {
 
     @Test
     void shouldImportIntoAStoreOnAMountPoint() throws IOException {
-        try (ServerProcess server = ServerProcess.prepare(Group.real(), directory)) {
+        try (ServerProcess server = ServerProcess.prepare(real(), directory)) {
             putAndStop(server);
             Path lmdb = Files.createDirectories(server.dataDirectory().resolve("member/lmdb"));
 
-            assertServes(server.withProgram(Group.ours()).through(mounting(lmdb).toArray(String[]::new)));
+            assertServes(server.withProgram(ours()).through(mounting(lmdb).toArray(String[]::new)));
         }
     }
 
     @Test
     void shouldRefuseToRenameAMountPoint() {
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory)) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory)) {
             putAndStop(server);
             String data = server.dataDirectory().toString();
             Path lmdb = server.dataDirectory().resolve("member/lmdb");
@@ -73,23 +77,23 @@ class MountPointsTest {
 
     private static void putAndStop(ServerProcess server) {
         server.start();
-        try (Client client = new Client(server)) {
-            client.put("key", "value", 0);
+        try (StubClient client = StubClient.retrying(server)) {
+            client.put("key", "value");
         }
-        server.terminate(Group.LIMIT);
+        server.terminate(LIMIT);
     }
 
     private static void assertServes(ServerProcess server) {
         server.start();
-        try (Client client = new Client(server)) {
+        try (StubClient client = StubClient.retrying(server)) {
             assertThat(client.values("key", "")).containsExactly("value");
         }
     }
 
     private static Command.Result etcdutl(Path mounted, String... arguments) {
         List<String> program =
-                mounting(mounted, Group.ours().resolveSibling("etcdutl").toString());
-        return Command.run(Stream.concat(program.stream(), Stream.of(arguments)).toList(), Group.LIMIT);
+                mounting(mounted, ours().resolveSibling("etcdutl").toString());
+        return Command.run(Stream.concat(program.stream(), Stream.of(arguments)).toList(), LIMIT);
     }
 
     private static List<String> mounting(Path mounted, String... command) {

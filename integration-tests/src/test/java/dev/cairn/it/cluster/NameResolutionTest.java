@@ -1,8 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
@@ -30,29 +34,29 @@ class NameResolutionTest {
     @Test
     void shouldBootstrapAMixedClusterFromSrvRecords() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                Group group = Group.bootstrap(directory)) {
-            for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
-                int member = group.prepare(names.around(server));
+                LocalCluster cluster = LocalCluster.empty(directory)) {
+            for (Path server : List.of(real(), ours(), real())) {
+                int member = cluster.prepare(names.around(server));
                 String host = "m" + member + ".d.test";
                 names.server
                         .host(host, "127.0.0.1")
-                        .service("_etcd-server-x._tcp.d.test", 0, member, port(group.member(member)), host);
-                group.member(member)
+                        .service("_etcd-server-x._tcp.d.test", 0, member, port(cluster.member(member)), host);
+                cluster.member(member)
                         .withFlags(
                                 "--name=m" + member,
                                 "--initial-cluster=",
                                 "--discovery-srv=d.test",
                                 "--discovery-srv-name=x");
             }
-            group.start(0, 1, 2);
-            group.ctlUntilDone(1, "put", "k", "v");
-            group.awaitEqualStores();
-            String members = group.ctlUntilDone(1, "member", "list");
+            cluster.start(0, 1, 2);
+            cluster.ctlUntilDone(1, "put", "k", "v");
+            cluster.awaitEqualStores();
+            String members = cluster.ctlUntilDone(1, "member", "list");
             for (int i = 0; i < 3; i++) {
                 // The cluster uses the URLs of the SRV records, not the advertised ones.
-                assertThat(members).contains("m" + i + ", http://m" + i + ".d.test:" + port(group.member(i)));
+                assertThat(members).contains("m" + i + ", http://m" + i + ".d.test:" + port(cluster.member(i)));
             }
-            assertThat(group.member(1).logTail())
+            assertThat(cluster.member(1).logTail())
                     .contains("get cluster for etcd-server-ssl SRV")
                     .contains("got bootstrap from DNS for etcd-server");
         }
@@ -63,19 +67,19 @@ class NameResolutionTest {
     @Tag("comparisons")
     void shouldRefuseRecordsAsEtcdDoes() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                Group group = Group.bootstrap(directory)) {
+                LocalCluster cluster = LocalCluster.empty(directory)) {
             List<List<String>> errors = new ArrayList<>();
-            for (Path server : List.of(Group.real(), Group.ours())) {
-                int member = group.prepare(names.around(server));
+            for (Path server : List.of(real(), ours())) {
+                int member = cluster.prepare(names.around(server));
                 names.server
                         .host("other.test", "127.0.0.1")
                         .service("_etcd-server._tcp.strangers.test", 0, 0, 1, "other.test")
                         .service("_etcd-server._tcp.lost.test", 0, 0, 1, "nowhere.test");
                 List<String> told = new ArrayList<>();
                 for (String domain : List.of("empty.test", "strangers.test", "lost.test")) {
-                    group.member(member).withFlags("--name=m", "--initial-cluster=", "--discovery-srv=" + domain);
-                    assertThat(group.member(member).tryStart(Group.LIMIT)).contains("exit code 1");
-                    told.add(error(group.member(member).logTail(), "discovery failed"));
+                    cluster.member(member).withFlags("--name=m", "--initial-cluster=", "--discovery-srv=" + domain);
+                    assertThat(cluster.member(member).tryStart(LIMIT)).contains("exit code 1");
+                    told.add(error(cluster.member(member).logTail(), "discovery failed"));
                 }
                 errors.add(told);
             }
@@ -92,7 +96,7 @@ class NameResolutionTest {
     @Test
     void shouldExpectCertificatesForTheDomain() throws GeneralSecurityException, IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                Group group = Group.bootstrap(directory)) {
+                LocalCluster cluster = LocalCluster.empty(directory)) {
             Authority authority = new Authority();
             Path trusted = directory.resolve("ca.pem");
             Path store = directory.resolve("ca.p12");
@@ -101,18 +105,18 @@ class NameResolutionTest {
             authority.write(trusted);
             authority.writeStore(store);
             Authority.write(authority.issue("member", "d.test"), certificate, key);
-            for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
-                int member = group.prepare(names.around(
+            for (Path server : List.of(real(), ours(), real())) {
+                int member = cluster.prepare(names.around(
                         server,
                         "SSL_CERT_FILE=" + trusted,
                         "CAIRN_JAVA_OPTS=-Djavax.net.ssl.trustStore=" + store
                                 + " -Djavax.net.ssl.trustStorePassword=x"));
                 String host = "m" + member + ".d.test";
-                String url = group.member(member).peerUrl().replaceFirst("^http:", "https:");
+                String url = cluster.member(member).peerUrl().replaceFirst("^http:", "https:");
                 names.server
                         .host(host, "127.0.0.1")
-                        .service("_etcd-server-ssl._tcp.d.test", 0, 0, port(group.member(member)), host);
-                group.member(member)
+                        .service("_etcd-server-ssl._tcp.d.test", 0, 0, port(cluster.member(member)), host);
+                cluster.member(member)
                         .withFlags(
                                 "--name=m" + member,
                                 "--initial-cluster=",
@@ -122,10 +126,10 @@ class NameResolutionTest {
                                 "--peer-cert-file=" + certificate,
                                 "--peer-key-file=" + key);
             }
-            group.start(0, 1, 2);
-            group.makeLeader(1);
-            group.ctlUntilDone(0, "put", "k", "v");
-            group.awaitEqualStores();
+            cluster.start(0, 1, 2);
+            cluster.makeLeader(1);
+            cluster.ctlUntilDone(0, "put", "k", "v");
+            cluster.awaitEqualStores();
         }
     }
 
@@ -133,28 +137,28 @@ class NameResolutionTest {
     @Tag("long")
     @Tag("comparisons")
     void shouldReportMismatchedUrlsAsEtcdDoes() throws IOException {
-        try (Group group = Group.bootstrap(directory, Group.real())) {
-            assertThat(group.ctl(0, "member", "add", "m1", "--peer-urls=http://127.0.0.1:2")
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+            assertThat(cluster.ctl(0, "member", "add", "m1", "--peer-urls=http://127.0.0.1:2")
                             .exit())
                     .isZero();
             List<String> told = new ArrayList<>();
-            for (Path server : List.of(Group.real(), Group.ours())) {
-                int stranger = group.prepare(server);
-                group.member(stranger)
+            for (Path server : List.of(real(), ours())) {
+                int stranger = cluster.prepare(server);
+                cluster.member(stranger)
                         .withFlags(
                                 "--name=x",
                                 "--initial-cluster-state=existing",
-                                "--initial-cluster=m0=" + group.member(0).peerUrl() + ",x=http://127.0.0.1:1");
-                assertThat(group.member(stranger).tryStart(Group.LIMIT)).contains("exit code 1");
-                String message = server.equals(Group.real()) ? "discovery failed" : "failed to start";
-                String error = error(group.member(stranger).logTail(), message);
+                                "--initial-cluster=m0=" + cluster.member(0).peerUrl() + ",x=http://127.0.0.1:1");
+                assertThat(cluster.member(stranger).tryStart(LIMIT)).contains("exit code 1");
+                String message = server.equals(real()) ? "discovery failed" : "failed to start";
+                String error = error(cluster.member(stranger).logTail(), message);
                 // etcd prints the members in random order.
                 assertThat(error)
                         .startsWith("error validating peerURLs {ClusterID:")
                         .contains(" RaftAttributes:{PeerURLs:[http://127.0.0.1:2] IsLearner:false}"
                                 + " Attributes:{Name: ClientURLs:[]}}")
                         .contains(" Attributes:{Name:m0 ClientURLs:["
-                                + group.member(0).clientUrl() + "]}}");
+                                + cluster.member(0).clientUrl() + "]}}");
                 told.add(error.substring(error.indexOf("RemovedMemberIDs:")));
             }
             assertThat(told.get(1)).isEqualTo(told.get(0)).contains("no match found for existing member");
@@ -164,41 +168,41 @@ class NameResolutionTest {
     @Test
     void shouldFindTheSameUrlsBehindNamesAndAddresses() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                Group group = Group.bootstrap(directory)) {
-            for (Path server : List.of(Group.real(), Group.ours())) {
-                int member = group.prepare(names.around(server));
+                LocalCluster cluster = LocalCluster.empty(directory)) {
+            for (Path server : List.of(real(), ours())) {
+                int member = cluster.prepare(names.around(server));
                 names.server.host("m" + member + ".d.test", "127.0.0.1");
             }
             // Both members advertise IP addresses instead of names.
-            String initialMembers = "m0=" + named(group, 0) + ",m1=" + named(group, 1);
+            String initialMembers = "m0=" + named(cluster, 0) + ",m1=" + named(cluster, 1);
             for (int i = 0; i < 2; i++) {
-                group.member(i).withFlags("--name=m" + i, "--initial-cluster=" + initialMembers);
+                cluster.member(i).withFlags("--name=m" + i, "--initial-cluster=" + initialMembers);
             }
-            group.start(0, 1);
-            group.ctlUntilDone(1, "put", "k", "v");
+            cluster.start(0, 1);
+            cluster.ctlUntilDone(1, "put", "k", "v");
 
-            int joiner = group.prepare(names.around(Group.ours()));
+            int joiner = cluster.prepare(names.around(ours()));
             names.server.host("m2.d.test", "127.0.0.1");
-            await().atMost(Group.LIMIT)
+            await().atMost(LIMIT)
                     .pollInterval(Duration.ofSeconds(1))
-                    .until(() -> group.ctl(0, "member", "add", "m2", "--peer-urls=" + named(group, joiner))
+                    .until(() -> cluster.ctl(0, "member", "add", "m2", "--peer-urls=" + named(cluster, joiner))
                                     .exit()
                             == 0);
-            group.member(joiner)
+            cluster.member(joiner)
                     .withFlags(
                             "--name=m2",
                             "--initial-cluster-state=existing",
-                            "--initial-cluster=m0=" + group.member(0).peerUrl() + ",m1="
-                                    + group.member(1).peerUrl() + ",m2="
-                                    + group.member(joiner).peerUrl());
-            group.start(joiner);
-            assertThat(group.values(joiner, "k")).containsExactly("v");
-            group.awaitEqualStores();
+                            "--initial-cluster=m0=" + cluster.member(0).peerUrl() + ",m1="
+                                    + cluster.member(1).peerUrl() + ",m2="
+                                    + cluster.member(joiner).peerUrl());
+            cluster.start(joiner);
+            assertThat(cluster.values(joiner, "k")).containsExactly("v");
+            cluster.awaitEqualStores();
         }
     }
 
-    private static String named(Group group, int member) {
-        return "http://m" + member + ".d.test:" + port(group.member(member));
+    private static String named(LocalCluster cluster, int member) {
+        return "http://m" + member + ".d.test:" + port(cluster.member(member));
     }
 
     private static int port(ServerProcess server) {

@@ -1,7 +1,10 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
@@ -108,7 +111,7 @@ class PeerCertificatesTest {
         byte userCanceled = 90;
         byte unknownCa = 48;
         try (ServerProcess member =
-                ServerProcess.prepare(Group.ours(), directory.resolve("member")).reserve()) {
+                ServerProcess.prepare(ours(), directory.resolve("member")).reserve()) {
             member.withFlags("--peer-auto-tls", "--listen-peer-urls=" + secure(member))
                     .start();
             for (byte[] alert : new byte[][] {{1, userCanceled}, {2, unknownCa}}) {
@@ -155,47 +158,47 @@ class PeerCertificatesTest {
 
     @Test
     void shouldFormAClusterWithEtcdUnderAllRules() throws GeneralSecurityException, IOException {
-        try (Group group = Group.bootstrap(directory)) {
-            for (Path server : List.of(Group.real(), Group.ours(), Group.real())) {
-                group.prepare(server);
+        try (LocalCluster cluster = LocalCluster.empty(directory)) {
+            for (Path server : List.of(real(), ours(), real())) {
+                cluster.prepare(server);
             }
-            List<String> cluster = new ArrayList<>();
+            List<String> initialCluster = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
-                cluster.add("m" + i + "=" + secure(group.member(i)));
+                initialCluster.add("m" + i + "=" + secure(cluster.member(i)));
             }
             for (int i = 0; i < 3; i++) {
                 Path certificate = directory.resolve("m" + i + ".pem");
                 Path key = directory.resolve("m" + i + ".key");
                 Authority.write(authority.issue("member", "127.0.0.1", "h" + i + ".invalid"), certificate, key);
-                group.member(i)
+                cluster.member(i)
                         .withFlags(
                                 "--name=m" + i,
-                                "--initial-cluster=" + String.join(",", cluster),
-                                "--listen-peer-urls=" + secure(group.member(i)),
-                                "--initial-advertise-peer-urls=" + secure(group.member(i)),
+                                "--initial-cluster=" + String.join(",", initialCluster),
+                                "--listen-peer-urls=" + secure(cluster.member(i)),
+                                "--initial-advertise-peer-urls=" + secure(cluster.member(i)),
                                 "--peer-trusted-ca-file=" + directory.resolve("ca.pem"),
                                 "--peer-client-cert-auth",
                                 "--peer-cert-allowed-cn=other,member",
                                 "--peer-cert-file=" + certificate,
                                 "--peer-key-file=" + key);
             }
-            group.start(0, 1, 2);
-            group.makeLeader(1);
-            group.ctlUntilDone(0, "put", "k", "v");
-            group.awaitEqualStores();
+            cluster.start(0, 1, 2);
+            cluster.makeLeader(1);
+            cluster.ctlUntilDone(0, "put", "k", "v");
+            cluster.awaitEqualStores();
         }
     }
 
     /** The clients whose certificates a member with these flags accepts; must be the same for both servers. */
     private List<String> taken(String... flags) {
-        List<String> byEtcd = taken(Group.real(), flags);
-        assertThat(taken(Group.ours(), flags)).isEqualTo(byEtcd);
+        List<String> byEtcd = taken(real(), flags);
+        assertThat(taken(ours(), flags)).isEqualTo(byEtcd);
         return byEtcd;
     }
 
     private List<String> taken(Path make, String... more) {
-        try (Group group = Group.bootstrap(directory)) {
-            ServerProcess member = group.member(group.prepare(make));
+        try (LocalCluster cluster = LocalCluster.empty(directory)) {
+            ServerProcess member = cluster.member(cluster.prepare(make));
             List<String> flags = new ArrayList<>(List.of(
                     "--initial-cluster=default=" + secure(member),
                     "--listen-peer-urls=" + secure(member),
@@ -206,7 +209,7 @@ class PeerCertificatesTest {
                     "--peer-key-file=" + directory.resolve("server.key")));
             flags.addAll(List.of(more));
             member.withFlags(flags.toArray(String[]::new));
-            group.start(0);
+            cluster.start(0);
             List<String> taken = new ArrayList<>();
             clients.forEach((what, context) -> {
                 if (responses(context, secure(member))) {

@@ -1,16 +1,14 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.tls.Replacement;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.testing.tls.Authority;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -59,33 +56,27 @@ class PeerRotationTest {
     void shouldReplaceTheAuthorityWithoutOneFailure() throws Exception {
         Authority old = new Authority("old");
         Authority next = new Authority("next");
-        try (Group group = Group.bootstrap(directory)) {
-            List<String> cluster = new ArrayList<>();
-            for (int i = 0; i < MEMBERS; i++) {
-                group.prepare(Group.ours());
-                cluster.add("m" + i + "=" + secure(group.member(i)));
-            }
+        try (LocalCluster cluster = LocalCluster.empty(directory)) {
             for (int i = 0; i < MEMBERS; i++) {
                 old.write(file(i, "ca"));
                 Authority.write(old.issue("member", "127.0.0.1"), file(i, "crt"), file(i, "key"));
-                group.member(i)
-                        .withFlags(
-                                "--name=m" + i,
-                                "--initial-cluster=" + String.join(",", cluster),
-                                "--listen-peer-urls=" + secure(group.member(i)),
-                                "--initial-advertise-peer-urls=" + secure(group.member(i)),
+                cluster.member(cluster.prepare(ours()))
+                        .withPeerTls(List.of(
                                 "--peer-trusted-ca-file=" + file(i, "ca"),
                                 "--peer-client-cert-auth",
                                 "--peer-cert-file=" + file(i, "crt"),
-                                "--peer-key-file=" + file(i, "key"));
+                                "--peer-key-file=" + file(i, "key")));
             }
-            group.start(0, 1, 2);
-            group.awaitLeader();
+            for (int i = 0; i < MEMBERS; i++) {
+                cluster.member(i).withFlags(cluster.flags(i, "new"));
+            }
+            cluster.start(0, 1, 2);
+            cluster.awaitLeader();
             List<Thread> load = new ArrayList<>();
             for (int i = 0; i < MEMBERS; i++) {
                 puts.add(new AtomicInteger());
                 int member = i;
-                load.add(new Thread(() -> put(group.member(member), puts.get(member)), "load"));
+                load.add(new Thread(() -> put(cluster.member(member), puts.get(member)), "load"));
             }
             load.forEach(Thread::start);
             try {
@@ -102,7 +93,7 @@ class PeerRotationTest {
                     way(i).replace(file(i, "key"), issued.keyPem(), this::awaitPuts);
                     awaitPuts();
                     assertThat(shown(
-                                    group.member(i),
+                                    cluster.member(i),
                                     Authority.context(next.issue("probe", "127.0.0.1"), List.of(next))))
                             .as("the new certificate")
                             .isEqualTo(issued.certificate());
@@ -111,7 +102,8 @@ class PeerRotationTest {
                     way(i).replace(file(i, "ca"), next.pem(), this::awaitPuts);
                     awaitPuts();
                     assertThat(shown(
-                                    group.member(i), Authority.context(old.issue("probe", "127.0.0.1"), List.of(next))))
+                                    cluster.member(i),
+                                    Authority.context(old.issue("probe", "127.0.0.1"), List.of(next))))
                             .as("the old authority is not believed any more")
                             .isNull();
                 }
@@ -124,11 +116,11 @@ class PeerRotationTest {
             }
             assertThat(failures).isEmpty();
             for (int i = 0; i < MEMBERS; i++) {
-                group.member(i).terminate(LIMIT);
-                group.start(i);
-                group.ctlUntilDone(i, "put", "after", "restart");
+                cluster.member(i).terminate(LIMIT);
+                cluster.start(i);
+                cluster.ctlUntilDone(i, "put", "after", "restart");
             }
-            group.awaitEqualStores();
+            cluster.awaitEqualStores();
         }
     }
 
@@ -153,23 +145,13 @@ class PeerRotationTest {
     }
 
     private void put(ServerProcess member, AtomicInteger count) {
-        ManagedChannel channel =
-                NettyChannelBuilder.forTarget(member.target()).usePlaintext().build();
-        try {
-            PutRequest put = PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("k"))
-                    .setValue(ByteString.copyFromUtf8("v"))
-                    .build();
+        try (StubClient client = StubClient.of(member)) {
             while (!done) {
-                KVGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS)
-                        .put(put);
+                client.put("k", "v");
                 count.incrementAndGet();
             }
         } catch (RuntimeException e) {
             failures.add(member.target() + ": " + e);
-        } finally {
-            channel.shutdownNow();
         }
     }
 
@@ -189,9 +171,5 @@ class PeerRotationTest {
         } catch (IOException e) {
             return null;
         }
-    }
-
-    private static String secure(ServerProcess member) {
-        return member.peerUrl().replaceFirst("^http:", "https:");
     }
 }

@@ -1,8 +1,10 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -67,11 +69,11 @@ class PlatformsTest {
         Command.Result prepared = run(variables, "CAIRN_PREPARE=yes");
         assertThat(prepared.success() + prepared.err()).hasLineCount(1).contains("created the class cache");
 
-        try (Group group = bootstrapWith(variables)) {
-            writeRestartAndCompare(group);
-            for (int i = 0; i < group.size(); i++) {
-                assertThat(maps(group.member(i))).contains(jdk.toRealPath().toString(), cache + "/classes-");
-                assertThat(group.member(i).log().lines()).allMatch(line -> line.startsWith("{"));
+        try (LocalCluster cluster = bootstrapWith(variables)) {
+            writeRestartAndCompare(cluster);
+            for (int i = 0; i < cluster.size(); i++) {
+                assertThat(maps(cluster.member(i))).contains(jdk.toRealPath().toString(), cache + "/classes-");
+                assertThat(cluster.member(i).log().lines()).allMatch(line -> line.startsWith("{"));
             }
         }
     }
@@ -109,8 +111,7 @@ class PlatformsTest {
     @MethodSource("jdksAndArm64")
     void shouldServeTlsWithTheNativeCiphers(Path jdk) throws IOException {
         String url = "https://127.0.0.1:" + Ports.next();
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory).reserve()) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory).reserve()) {
             start(server.withFlags("--auto-tls", "--listen-client-urls=" + server.clientUrl() + "," + url)
                     .withVariables(
                             Map.of("CAIRN_JAVA_HOME", jdk.toString(), "CAIRN_CACHE", "off", "CAIRN_PROFILE", "small")));
@@ -123,14 +124,14 @@ class PlatformsTest {
 
     @Test
     void shouldServeWithoutUnsafe() throws Exception {
-        try (Group group = bootstrapWith(Map.of(
+        try (LocalCluster cluster = bootstrapWith(Map.of(
                 "CAIRN_JAVA_HOME",
                 newestJdk(),
                 "CAIRN_CACHE",
                 "off",
                 "CAIRN_JAVA_OPTS",
                 "--sun-misc-unsafe-memory-access=deny"))) {
-            writeRestartAndCompare(group);
+            writeRestartAndCompare(cluster);
         }
     }
 
@@ -155,9 +156,9 @@ class PlatformsTest {
         assertThat(jdks()).isNotEmpty();
         // An emulated member is about twenty times slower.
         List<String> patient = List.of("--heartbeat-interval=500", "--election-timeout=5000");
-        try (Group group = Group.bootstrap(directory, patient, Group.ours(), Group.ours(), Group.ours())) {
-            ServerProcess moved = group.member(0);
-            write(group, "before/");
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, patient, ours(), ours(), ours())) {
+            ServerProcess moved = cluster.member(0);
+            write(cluster, "before/");
 
             moved.terminate(LIMIT);
             start(moved.withVariables(Map.of(
@@ -169,16 +170,16 @@ class PlatformsTest {
                     "small")));
             assertThat(maps(moved)).contains("aarch64-linux-gnu.so");
             assertNoHoles(moved.dataDirectory().resolve("member/lmdb/lock.mdb"));
-            group.makeLeader(0);
-            write(group, "arm64/");
+            cluster.makeLeader(0);
+            write(cluster, "arm64/");
             moved.kill();
             start(moved);
-            group.awaitEqualStores();
+            cluster.awaitEqualStores();
 
             moved.terminate(LIMIT);
             start(moved.withVariables(Map.of()));
-            write(group, "after/");
-            assertThat(group.values(0, "")).hasSize(3 * (KEYS + 1));
+            write(cluster, "after/");
+            assertThat(cluster.values(0, "")).hasSize(3 * (KEYS + 1));
             assertThat(moved.log()).doesNotContain("reader table stays", "applied snapshot");
         }
     }
@@ -191,18 +192,13 @@ class PlatformsTest {
     }
 
     private Command.Result run(Map<String, String> variables, String assignment) {
-        return Command.start(List.of("env", assignment, Group.ours().toString()), variables, directory)
+        return Command.start(List.of("env", assignment, ours().toString()), variables, directory)
                 .await(LIMIT);
     }
 
-    private Group bootstrapWith(Map<String, String> variables) {
-        return Group.bootstrap(
-                directory,
-                List.of(),
-                member -> member.withVariables(variables),
-                Group.ours(),
-                Group.ours(),
-                Group.ours());
+    private LocalCluster bootstrapWith(Map<String, String> variables) {
+        return LocalCluster.bootstrap(
+                directory, List.of(), member -> member.withVariables(variables), ours(), ours(), ours());
     }
 
     private static void start(ServerProcess server) {
@@ -214,24 +210,24 @@ class PlatformsTest {
     }
 
     /** The long value is compressed, which takes another native library. */
-    private static void write(Group group, String prefix) throws Exception {
-        group.client(0).put(prefix, "long value ".repeat(1000), 0);
-        group.client(0).putMany(prefix, KEYS, 20);
-        group.awaitEqualStores();
+    private static void write(LocalCluster cluster, String prefix) throws Exception {
+        cluster.client(0).put(prefix, "long value ".repeat(1000));
+        cluster.client(0).putMany(prefix, KEYS, 20);
+        cluster.awaitEqualStores();
     }
 
-    private static void writeRestartAndCompare(Group group) throws Exception {
-        group.awaitLeader();
-        write(group, "before/");
-        int hash = group.client(0).hashKv().getHash();
+    private static void writeRestartAndCompare(LocalCluster cluster) throws Exception {
+        cluster.awaitLeader();
+        write(cluster, "before/");
+        int hash = cluster.client(0).hashKv(0).getHash();
 
-        group.member(0).kill();
-        group.member(1).terminate(Group.LIMIT);
-        group.member(2).terminate(Group.LIMIT);
-        group.start(0, 1, 2);
-        group.awaitEqualStores();
-        assertThat(group.client(0).hashKv().getHash()).isEqualTo(hash);
-        write(group, "after/");
-        assertThat(group.values(1, "")).hasSize(2 * (KEYS + 1));
+        cluster.member(0).kill();
+        cluster.member(1).terminate(LocalCluster.LIMIT);
+        cluster.member(2).terminate(LocalCluster.LIMIT);
+        cluster.start(0, 1, 2);
+        cluster.awaitEqualStores();
+        assertThat(cluster.client(0).hashKv(0).getHash()).isEqualTo(hash);
+        write(cluster, "after/");
+        assertThat(cluster.values(1, "")).hasSize(2 * (KEYS + 1));
     }
 }

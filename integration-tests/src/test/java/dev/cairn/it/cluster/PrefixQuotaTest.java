@@ -1,10 +1,14 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
@@ -51,41 +55,41 @@ class PrefixQuotaTest {
     void shouldEnforceQuotasAfterASnapshotAndARestore() {
         Path backup = directory.resolve("backup.db");
         List<String> flags = List.of("--snapshot-catchup-entries=1", "--accounting-prefixes=/team/,/none/");
-        try (Group group = Group.bootstrap(directory, flags, Group.ours(), Group.ours(), Group.ours())) {
-            group.makeLeader(0);
-            group.ctl(0, "put", "/team/a", "1").success();
-            utl(group.member(0), "quota set /team/ --max-keys=100").success();
-            group.member(2).kill();
-            utl(group.member(1), "quota set /team/ --max-keys=2 --soft-keys=1 --max-bytes=1kB")
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours(), ours(), ours())) {
+            cluster.makeLeader(0);
+            cluster.ctl(0, "put", "/team/a", "1").success();
+            utl(cluster.member(0), "quota set /team/ --max-keys=100").success();
+            cluster.member(2).kill();
+            utl(cluster.member(1), "quota set /team/ --max-keys=2 --soft-keys=1 --max-bytes=1kB")
                     .success();
-            group.ctl(0, "put", "/team/a", "22").success();
-            group.ctl(0, "put", "/team/b", "333").success();
-            assertThat(group.ctl(1, "put", "/team/b", "x".repeat(1000)).err()).contains(EXCEEDED + "1000 bytes");
-            group.ctl(0, "put", "/other/c", "x".repeat(1000)).success();
-            group.start(2);
+            cluster.ctl(0, "put", "/team/a", "22").success();
+            cluster.ctl(0, "put", "/team/b", "333").success();
+            assertThat(cluster.ctl(1, "put", "/team/b", "x".repeat(1000)).err()).contains(EXCEEDED + "1000 bytes");
+            cluster.ctl(0, "put", "/other/c", "x".repeat(1000)).success();
+            cluster.start(2);
 
             for (int member = 0; member < 3; member++) {
-                assertThat(group.ctl(member, "put", "/team/c", "4").err()).contains(EXCEEDED + "2 keys");
+                assertThat(cluster.ctl(member, "put", "/team/c", "4").err()).contains(EXCEEDED + "2 keys");
             }
-            assertThat(group.ctl(0, "lock", "/team/lock", "true").err()).contains("quota of prefix");
-            group.awaitEqualStores();
-            ServerProcess late = group.member(2);
+            assertThat(cluster.ctl(0, "lock", "/team/lock", "true").err()).contains("quota of prefix");
+            cluster.awaitEqualStores();
+            ServerProcess late = cluster.member(2);
             assertThat(utl(late, "top -w json").success())
                     .contains("{\"prefix\":\"/team/\",\"keys\":2,\"bytes\":19,\"history_bytes\":8,");
             late.await(
                     "metrics",
-                    Group.LIMIT,
+                    LIMIT,
                     () -> metrics(late).contains("cairn_prefix_bytes{prefix=\"/team/\"} 19\n")
                             && metrics(late)
                                     .contains("cairn_quota_soft_exceeded{prefix=\"/team/\",resource=\"keys\"} 1\n")
                             && late.log().contains("prefix exceeds its soft quota"));
             assertThat(late.log()).contains("applied snapshot");
-            group.ctl(2, "del", "/team/a").success();
-            group.ctl(2, "put", "/team/c", "4").success();
-            group.ctl(2, "snapshot", "save", backup.toString()).success();
+            cluster.ctl(2, "del", "/team/a").success();
+            cluster.ctl(2, "put", "/team/c", "4").success();
+            cluster.ctl(2, "snapshot", "save", backup.toString()).success();
         }
 
-        try (ServerProcess restored = ServerProcess.prepare(Group.ours(), directory.resolve("restored"))) {
+        try (ServerProcess restored = ServerProcess.prepare(ours(), directory.resolve("restored"))) {
             String data = "--data-dir=" + restored.dataDirectory();
             Etcdutl.ours("snapshot", "restore", backup.toString(), data).success();
             restored.start();
@@ -101,56 +105,57 @@ class PrefixQuotaTest {
     /** One member gets the quota and the history by a snapshot, and one counts them again after a crash. */
     @Test
     void shouldLimitHistoryAndGrantAMarginAlikeOnAllMembers() {
-        try (Group group = Group.bootstrap(
-                directory, List.of("--snapshot-catchup-entries=1"), Group.ours(), Group.ours(), Group.ours())) {
-            group.makeLeader(0);
-            group.client(0).put("/team/pod", "x".repeat(991), 0);
-            assertThat(utl(group.member(0), "quota set /team/ --max-bytes=1kB").err())
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of("--snapshot-catchup-entries=1"), ours(), ours(), ours())) {
+            cluster.makeLeader(0);
+            cluster.client(0).put("/team/pod", "x".repeat(991));
+            assertThat(utl(cluster.member(0), "quota set /team/ --max-bytes=1kB")
+                            .err())
                     .contains("without --max-history-bytes");
-            group.member(2).kill();
-            assertThat(utl(group.member(1), "quota set /team/ --max-bytes=1kB --max-history-bytes=3kB")
+            cluster.member(2).kill();
+            assertThat(utl(cluster.member(1), "quota set /team/ --max-bytes=1kB --max-history-bytes=3kB")
                             .err())
                     .isEmpty();
-            assertThat(group.ctl(0, "put", "/team/new", "1").err()).contains(EXCEEDED + "1000 bytes");
+            assertThat(cluster.ctl(0, "put", "/team/new", "1").err()).contains(EXCEEDED + "1000 bytes");
             for (int i = 0; i < 3; i++) {
-                group.client(0).put("/team/pod", "x".repeat(1031), 0);
+                cluster.client(0).put("/team/pod", "x".repeat(1031));
             }
-            group.member(1).kill();
-            group.start(1, 2);
+            cluster.member(1).kill();
+            cluster.start(1, 2);
 
             for (int member = 0; member < 3; member++) {
-                assertThat(group.ctl(member, "put", "/team/pod", "1").err())
+                assertThat(cluster.ctl(member, "put", "/team/pod", "1").err())
                         .contains(EXCEEDED + "3000 bytes of history");
             }
-            assertThat(group.member(2).log()).contains("applied snapshot");
-            group.ctl(0, "compact", "3").success();
-            group.ctl(2, "put", "/team/pod", "1").success();
-            group.awaitEqualStores();
+            assertThat(cluster.member(2).log()).contains("applied snapshot");
+            cluster.ctl(0, "compact", "3").success();
+            cluster.ctl(2, "put", "/team/pod", "1").success();
+            cluster.awaitEqualStores();
             for (int member = 0; member < 3; member++) {
-                assertThat(utl(group.member(member), "quota list -w json").success())
+                assertThat(utl(cluster.member(member), "quota list -w json").success())
                         .contains("\"margin_bytes\":8192,\"history_bytes\":3120,");
             }
 
             // Kubernetes must be able to write this key, or it never makes the compaction that ends the refusals.
-            utl(group.member(0), "quota set compact --max-history-bytes=1").success();
-            group.ctl(1, "put", "compact/other", "1").success();
-            group.ctl(1, "put", "compact/other", "2").success();
+            utl(cluster.member(0), "quota set compact --max-history-bytes=1").success();
+            cluster.ctl(1, "put", "compact/other", "1").success();
+            cluster.ctl(1, "put", "compact/other", "2").success();
             await().atMost(Duration.ofSeconds(60))
                     .untilAsserted(
-                            () -> group.ctl(1, "put", "compact_rev_key", "7").success());
-            assertThat(group.ctl(1, "put", "compact/other", "3").err()).contains("bytes of history");
-            group.awaitEqualStores();
+                            () -> cluster.ctl(1, "put", "compact_rev_key", "7").success());
+            assertThat(cluster.ctl(1, "put", "compact/other", "3").err()).contains("bytes of history");
+            cluster.awaitEqualStores();
         }
     }
 
     @Test
     void shouldShowAQuotaOnlyToThoseWhoMayReadItsPrefix() throws Exception {
         List<String> flags = List.of("--accounting-prefixes=/team/", "--bcrypt-cost=4");
-        try (Group group = Group.bootstrap(directory, flags, Group.ours())) {
-            ServerProcess member = group.member(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours())) {
+            ServerProcess member = cluster.member(0);
             utl(member, "quota set /team/ --max-keys=1").success();
             utl(member, "quota set /hidden/ --max-keys=1").success();
-            member.await("all quotas", Group.LIMIT, () -> metrics(member).contains("/hidden/"));
+            member.await("all quotas", LIMIT, () -> metrics(member).contains("/hidden/"));
             for (String command : List.of(
                     "user add root:pw",
                     "user add ada:pw",
@@ -158,10 +163,10 @@ class PrefixQuotaTest {
                     "role grant-permission team read /team/ --prefix",
                     "user grant-role ada team",
                     "auth enable")) {
-                group.ctl(0, command.split(" ")).success();
+                cluster.ctl(0, command.split(" ")).success();
             }
 
-            member.await("fewer quotas", Group.LIMIT, () -> !metrics(member).contains("/hidden/"));
+            member.await("fewer quotas", LIMIT, () -> !metrics(member).contains("/hidden/"));
             assertThat(metrics(member)).contains("cairn_quota_limit{prefix=\"/team/\",resource=\"keys\"} 1");
             assertThat(utl(member, "quota list --user=ada:pw").success())
                     .contains("/team/")
@@ -173,17 +178,17 @@ class PrefixQuotaTest {
 
     @Test
     void shouldCountAPrefixThatIsTooLargeForTheShortWay() throws Exception {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            group.client(0).putMany("/large/", 21_000);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            cluster.client(0).putMany("/large/", 21_000);
 
-            assertThat(utl(group.member(0), "top /large/ -w json").success()).contains("\"keys\":21000,");
+            assertThat(utl(cluster.member(0), "top /large/ -w json").success()).contains("\"keys\":21000,");
         }
     }
 
     @Test
     void shouldRefuseAV2WriteWithoutLeavingItsLease() throws Exception {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            ServerProcess member = group.member(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            ServerProcess member = cluster.member(0);
             utl(member, "quota set /_cairn/v2/keys/team/ --max-bytes=1").success();
 
             HttpResponse<String> refused = HttpClient.newHttpClient()
@@ -197,8 +202,8 @@ class PrefixQuotaTest {
             assertThat(refused.body()).contains("\"errorCode\":111", "the limit is 1 bytes");
             member.await(
                     "the revocation",
-                    Group.LIMIT,
-                    () -> group.ctl(0, "lease", "list").success().contains("found 0 leases"));
+                    LIMIT,
+                    () -> cluster.ctl(0, "lease", "list").success().contains("found 0 leases"));
         }
     }
 
@@ -207,15 +212,15 @@ class PrefixQuotaTest {
     @Tag("mixes")
     void shouldSuspendTheQuotasOfABackupUntilTheLastEtcdHasMoved() {
         Path backup = directory.resolve("backup.db");
-        try (Group group = Group.bootstrap(directory.resolve("first"), Group.ours())) {
-            utl(group.member(0), "quota set /team/ --max-keys=2").success();
-            utl(group.member(0), "quota set /" + "p".repeat(1023) + " --max-keys=1")
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory.resolve("first"), ours())) {
+            utl(cluster.member(0), "quota set /team/ --max-keys=2").success();
+            utl(cluster.member(0), "quota set /" + "p".repeat(1023) + " --max-keys=1")
                     .success();
-            group.ctl(0, "put", "/team/a", "1").success();
-            group.ctl(0, "snapshot", "save", backup.toString()).success();
+            cluster.ctl(0, "put", "/team/a", "1").success();
+            cluster.ctl(0, "snapshot", "save", backup.toString()).success();
         }
-        try (Group group = restore(backup, Etcdutl::real, Group.ours(), Group.real())) {
-            moveTheLastEtcd(group);
+        try (LocalCluster cluster = restore(backup, Etcdutl::real, ours(), real())) {
+            moveTheLastEtcd(cluster);
         }
     }
 
@@ -223,8 +228,8 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldSuspendTheQuotasOfAnEarlierBackupInTheRestore() throws IOException {
-        try (Group group = restore(earlierBackup(), Etcdutl::ours, Group.ours(), Group.real())) {
-            moveTheLastEtcd(group);
+        try (LocalCluster cluster = restore(earlierBackup(), Etcdutl::ours, ours(), real())) {
+            moveTheLastEtcd(cluster);
         }
     }
 
@@ -233,16 +238,16 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldSuspendTheQuotasOfAnEarlierBackupThatEtcdHasIgnored() throws Exception {
-        try (Group group = restore(earlierBackup(), Etcdutl::real, Group.real(), Group.real(), Group.real())) {
-            takeOver(group, 0);
-            group.makeLeader(1);
-            group.client(0).putMany("/team/before-", 3);
-            group.member(0).kill();
-            group.client(1).putMany("/missed/", 300);
-            group.start(0);
-            assertThat(group.member(0).log()).contains("applied snapshot");
-            takeOver(group, 2);
-            moveTheLastEtcd(group);
+        try (LocalCluster cluster = restore(earlierBackup(), Etcdutl::real, real(), real(), real())) {
+            cluster.restartAs(0, ours());
+            cluster.makeLeader(1);
+            cluster.client(0).putMany("/team/before-", 3);
+            cluster.member(0).kill();
+            cluster.client(1).putMany("/missed/", 300);
+            cluster.start(0);
+            assertThat(cluster.member(0).log()).contains("applied snapshot");
+            cluster.restartAs(2, ours());
+            moveTheLastEtcd(cluster);
         }
     }
 
@@ -256,31 +261,27 @@ class PrefixQuotaTest {
         return backup;
     }
 
-    private Group restore(Path backup, Function<String[], Command.Result> tool, Path... servers) {
+    private LocalCluster restore(Path backup, Function<String[], Command.Result> tool, Path... servers) {
         List<String> flags = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
-        return Group.restore(directory, flags, backup, tool, servers);
+        return LocalCluster.restore(directory, flags, backup, tool, servers);
     }
 
     /** Member 1 is the only etcd. The quota of /team/ is two keys, and the prefix has at least one. */
-    private static void moveTheLastEtcd(Group group) {
+    private static void moveTheLastEtcd(LocalCluster cluster) {
         for (int i = 0; i < 4; i++) {
-            group.client(i % 2).put("/team/beyond-" + i, "v", 0);
+            cluster.client(i % 2).put("/team/beyond-" + i, "v");
         }
-        group.awaitEqualStores();
-        assertThat(group.member(0).log()).contains("prefix quotas of a snapshot are suspended");
+        cluster.awaitEqualStores();
+        assertThat(cluster.member(0).log()).contains("prefix quotas of a snapshot are suspended");
 
-        takeOver(group, 1);
+        cluster.restartAs(1, ours());
 
-        for (int i = 0; i < group.size(); i++) {
-            assertThat(group.client(i).values("/team/beyond-", "/team/beyond.")).hasSize(4);
-            assertThat(group.ctl(i, "put", "/team/late", "v").err()).contains(EXCEEDED + "2 keys");
+        for (int i = 0; i < cluster.size(); i++) {
+            assertThat(cluster.client(i).values("/team/beyond-", "/team/beyond."))
+                    .hasSize(4);
+            assertThat(cluster.ctl(i, "put", "/team/late", "v").err()).contains(EXCEEDED + "2 keys");
         }
-        group.awaitEqualStores();
-    }
-
-    private static void takeOver(Group group, int member) {
-        group.member(member).terminate(Group.LIMIT);
-        group.member(member).withProgram(Group.ours()).start();
+        cluster.awaitEqualStores();
     }
 
     /** The exported log holds the changes of a quota, and a write that it has refused. */
@@ -288,22 +289,22 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldNotLetAnEtcdPassOnTheEntriesOfAFormerQuota() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            ServerProcess first = group.member(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            ServerProcess first = cluster.member(0);
             utl(first, "quota set /team/ --max-keys=1").success();
-            group.ctl(0, "put", "/team/a", "1").success();
-            assertThat(group.ctl(0, "put", "/team/b", "2").err()).contains(EXCEEDED);
+            cluster.ctl(0, "put", "/team/a", "1").success();
+            assertThat(cluster.ctl(0, "put", "/team/b", "2").err()).contains(EXCEEDED);
             utl(first, "quota delete /team/").success();
-            first.terminate(Group.LIMIT);
+            first.terminate(LIMIT);
             Etcdutl.ours("export", "--data-dir=" + first.dataDirectory()).success();
-            first.withProgram(Group.real()).start();
+            first.withProgram(real()).start();
 
-            int late = group.prepare(Group.real());
-            group.changeUntilDone(
-                    "member", "add", "m1", "--peer-urls=" + group.member(late).peerUrl());
-            group.member(late).withFlags(group.flags(late, "existing")).start();
+            int late = cluster.prepare(real());
+            cluster.changeUntilDone(
+                    "member", "add", "m1", "--peer-urls=" + cluster.member(late).peerUrl());
+            cluster.member(late).withFlags(cluster.flags(late, "existing")).start();
 
-            assertThat(group.values(late, "/team/")).containsExactly("1");
+            assertThat(cluster.values(late, "/team/")).containsExactly("1");
         }
     }
 
@@ -311,12 +312,13 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldNotExportALogWithAQuotaThatIsNotAppliedYet() {
-        try (Group group = Group.bootstrapWithFailPoints(directory, List.of(), Group.ours())) {
-            ServerProcess member = group.member(0);
-            group.ctl(0, "put", "/team/a", "1").success();
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours())) {
+            ServerProcess member = cluster.member(0);
+            cluster.ctl(0, "put", "/team/a", "1").success();
             FailPointControl.set(member, "beforeApplyOneEntryNormal", "panic");
             assertThat(utl(member, "quota set /team/ --max-keys=1").exit()).isNotZero();
-            assertThat(member.awaitEnd(Group.LIMIT)).isNotNull();
+            assertThat(member.awaitEnd(LIMIT)).isNotNull();
 
             assertThat(Etcdutl.ours("export", "--data-dir=" + member.dataDirectory())
                             .err())
@@ -326,36 +328,37 @@ class PrefixQuotaTest {
 
     @Test
     void shouldNameTheMemberThatRunsEtcd() {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.real())) {
-            assertThat(utl(group.member(0), "quota set /team/ --max-keys=1").err())
-                    .contains("(" + group.id(1) + ") runs etcd 3.7");
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), real())) {
+            assertThat(utl(cluster.member(0), "quota set /team/ --max-keys=1").err())
+                    .contains("(" + cluster.id(1) + ") runs etcd 3.7");
 
-            group.ctl(1, "put", "/team/a", "1").success();
+            cluster.ctl(1, "put", "/team/a", "1").success();
         }
     }
 
     /** The leader's log still holds the changes of the quota, and a write that it has refused. */
     @Test
     void shouldKeepAnEtcdOutThatJoinsLater() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            ServerProcess first = group.member(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            ServerProcess first = cluster.member(0);
             utl(first, "quota set /team/ --max-keys=1").success();
-            ServerProcess etcd = group.member(group.prepare(Group.real()));
-            String added = group.ctlUntilDone(0, "member", "add", "late", "--learner", "--peer-urls=" + etcd.peerUrl());
+            ServerProcess etcd = cluster.member(cluster.prepare(real()));
+            String added =
+                    cluster.ctlUntilDone(0, "member", "add", "late", "--learner", "--peer-urls=" + etcd.peerUrl());
             etcd.withFlags(
                     "--name=late",
                     "--initial-cluster-state=existing",
                     "--initial-cluster=" + added.replaceFirst("(?s).*ETCD_INITIAL_CLUSTER=\"([^\"]*)\".*", "$1"));
             CompletableFuture<Void> serving = CompletableFuture.runAsync(etcd::start);
 
-            first.await("the exclusion", Group.LIMIT, () -> first.log().contains("does not enforce prefix quotas"));
-            group.ctl(0, "put", "/team/a", "1").success();
-            assertThat(group.ctl(0, "put", "/team/b", "2").err()).contains(EXCEEDED);
+            first.await("the exclusion", LIMIT, () -> first.log().contains("does not enforce prefix quotas"));
+            cluster.ctl(0, "put", "/team/a", "1").success();
+            assertThat(cluster.ctl(0, "put", "/team/b", "2").err()).contains(EXCEEDED);
             assertThat(serving).isNotDone();
             utl(first, "quota delete /team/").success();
 
             serving.join();
-            assertThat(group.ctl(1, "get", "/team/", "--prefix", "--consistency=s")
+            assertThat(cluster.ctl(1, "get", "/team/", "--prefix", "--consistency=s")
                             .success())
                     .isEqualTo("/team/a\n1\n");
         }

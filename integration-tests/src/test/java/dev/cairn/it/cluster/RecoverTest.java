@@ -1,8 +1,13 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
@@ -32,85 +37,85 @@ class RecoverTest {
     @Test
     @MostlyWaits
     void shouldRecoverTheNewestLogAndKeepTheOldMembersOut() throws IOException {
-        try (Group group =
-                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
-            group.makeLeader(0);
-            Client leader = group.client(0);
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+            cluster.makeLeader(0);
+            StubClient leader = cluster.client(0);
             long oldCluster = leader.status().getHeader().getClusterId();
             long revoked = leader.grant(600);
             leader.put("revoked", "v", revoked);
-            group.awaitEqualStores();
-            LostDirectoryTest.awaitAccepted(group.member(1));
-            LostDirectoryTest.awaitAccepted(group.member(2));
-            group.member(2).kill();
+            cluster.awaitEqualStores();
+            LostDirectoryTest.awaitAccepted(cluster.member(1));
+            LostDirectoryTest.awaitAccepted(cluster.member(2));
+            cluster.member(2).kill();
             // From here on the writes reach the log of m1, but not its store.
-            FailPointControl.set(group.member(1), "beforeApplyOneEntryNormal", "sleep(\"10m\")");
+            FailPointControl.set(cluster.member(1), "beforeApplyOneEntryNormal", "sleep(\"10m\")");
             long lease = leader.grant(600);
             leader.put("leased", "v", lease);
             leader.revoke(revoked);
-            long revision = leader.put("team/a", "v", 0);
+            long revision = leader.put("team/a", "v");
             for (String command : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
-                group.ctl(0, command.split(" ")).success();
+                cluster.ctl(0, command.split(" ")).success();
             }
-            group.ctl(0, ROOT, "user", "add", "ada:word").success();
-            assertThat(group.ctl(0, "--user=ada:word", "put", "denied", "v").err())
+            cluster.ctl(0, ROOT, "user", "add", "ada:word").success();
+            assertThat(cluster.ctl(0, "--user=ada:word", "put", "denied", "v").err())
                     .contains("permission denied");
 
-            assertThat(recover(data(group, 1), "--timeout=1ms").err()).contains("in use by a server; stop it first");
-            group.member(0).kill();
-            group.member(1).kill();
+            assertThat(recover(data(cluster, 1), "--timeout=1ms").err()).contains("in use by a server; stop it first");
+            cluster.member(0).kill();
+            cluster.member(1).kill();
 
             // One directory at a time, as on separate machines.
-            String alone = recover(data(group, 1)).success();
+            String alone = recover(data(cluster, 1)).success();
             assertThat(alone)
                     .contains("(m1, voter)", "No usable directory was given of: m0, m2.", "Nothing was changed");
             assertThat(number(alone, "position: term \\d+, index "))
                     .isGreaterThan(number(alone, "applied: index "))
-                    .isGreaterThan(number(recover(data(group, 2)).success(), "position: term \\d+, index "));
-            String output = recover("--yes", data(group, 2), data(group, 1)).success();
-            assertThat(output).contains("No acknowledged write", "Recovered " + data(group, 1));
-            assertThat(recover(data(group, 1), data(group, 2)).err()).contains("of different clusters");
-            assertThat(Etcdutl.ours("check", setAside(group.member(1))).success())
+                    .isGreaterThan(number(recover(data(cluster, 2)).success(), "position: term \\d+, index "));
+            String output = recover("--yes", data(cluster, 2), data(cluster, 1)).success();
+            assertThat(output).contains("No acknowledged write", "Recovered " + data(cluster, 1));
+            assertThat(recover(data(cluster, 1), data(cluster, 2)).err()).contains("of different clusters");
+            assertThat(Etcdutl.ours("check", setAside(cluster.member(1))).success())
                     .contains("sound");
 
             // Without its record, the recovery is that of an earlier build, and no old member stands down.
-            Files.delete(group.member(1).dataDirectory().resolve("member/wal/supersedes.pending"));
-            group.start(1);
-            assertThat(group.ctl(1, "get", "leased").err()).contains("user name is empty");
-            group.ctl(1, ROOT, "auth", "disable").success();
-            Client client = group.client(1);
+            Files.delete(cluster.member(1).dataDirectory().resolve("member/wal/supersedes.pending"));
+            cluster.start(1);
+            assertThat(cluster.ctl(1, "get", "leased").err()).contains("user name is empty");
+            cluster.ctl(1, ROOT, "auth", "disable").success();
+            StubClient client = cluster.client(1);
             assertThat(client.status().getHeader().getClusterId()).isNotEqualTo(oldCluster);
             assertThat(client.revision()).isGreaterThan(Math.max(revision, BEGUN_REVISION));
-            assertThat(group.ctl(1, "get", "", "--prefix", "--keys-only")
+            assertThat(cluster.ctl(1, "get", "", "--prefix", "--keys-only")
                             .success()
                             .lines())
                     .containsExactly("leased", "", "team/a", "");
             assertThat(client.timeToLive(lease).getKeysCount()).isOne();
-            assertThat(group.ctl(1, "watch", "leased", "--rev=" + (revision + 1))
+            assertThat(cluster.ctl(1, "watch", "leased", "--rev=" + (revision + 1))
                             .err())
                     .contains("compacted");
 
             // The old members are a quorum of the old cluster, and do not reach the new one.
-            group.start(0, 2);
-            group.ctlUntilDone(0, ROOT, "put", "old", "v");
-            ServerProcess recovered = group.member(1);
-            recovered.await("a refusal", Group.LIMIT, () -> recovered.logTail().contains("cluster ID mismatch"));
+            cluster.start(0, 2);
+            cluster.ctlUntilDone(0, ROOT, "put", "old", "v");
+            ServerProcess recovered = cluster.member(1);
+            recovered.await("a refusal", LIMIT, () -> recovered.logTail().contains("cluster ID mismatch"));
             assertThat(client.values("old", "")).isEmpty();
-            recovered.await("the doctor names the split", Group.LIMIT, () -> {
+            recovered.await("the doctor names the split", LIMIT, () -> {
                 String found = Etcdutl.ours(
-                                "doctor", "--endpoints=" + group.member(0).target())
+                                "doctor", "--endpoints=" + cluster.member(0).target())
                         .out();
                 return found.contains("[split-cluster]") && !found.contains("[member-down]");
             });
-            assertThat(group.ctl(1, "member", "list").success().lines()).hasSize(1);
-            group.member(0).kill();
-            group.member(2).kill();
+            assertThat(cluster.ctl(1, "member", "list").success().lines()).hasSize(1);
+            cluster.member(0).kill();
+            cluster.member(2).kill();
 
-            rejoin(group, 0, output);
-            rejoin(group, 2, output);
-            group.awaitEqualStores();
-            group.member(1).kill();
-            group.client(2).put("new", "v", 0);
+            rejoin(cluster, 0, output);
+            rejoin(cluster, 2, output);
+            cluster.awaitEqualStores();
+            cluster.member(1).kill();
+            cluster.client(2).put("new", "v");
         }
     }
 
@@ -118,18 +123,17 @@ class RecoverTest {
     @Test
     @MostlyWaits
     void shouldNotPreferAnEmptyDirectoryOfEtcdWithAHigherTerm() throws IOException {
-        try (ServerProcess server =
-                        ServerProcess.start(Group.real(), directory.resolve("server"), QuickElection.and());
-                Client client = new Client(server)) {
-            client.put("one", "v", 0);
-            client.put("two", "v", 0);
-            client.put("one", "w", 0);
-            server.terminate(Group.LIMIT);
+        try (ServerProcess server = ServerProcess.start(real(), directory.resolve("server"), QuickElection.and());
+                StubClient client = StubClient.retrying(server)) {
+            client.put("one", "v");
+            client.put("two", "v");
+            client.put("one", "w");
+            server.terminate(LIMIT);
             String former = Files.move(server.dataDirectory(), directory.resolve("former"))
                     .toString();
             for (int term = 0; term < 3; term++) {
                 server.start();
-                server.terminate(Group.LIMIT);
+                server.terminate(LIMIT);
             }
 
             Command.Result both = recover("--yes", server.dataDirectory().toString(), former);
@@ -142,19 +146,19 @@ class RecoverTest {
     }
 
     /** Runs the steps that the output has for this member. */
-    private static void rejoin(Group group, int member, String output) {
+    private static void rejoin(LocalCluster cluster, int member, String output) {
         List<String> steps = output.lines()
                 .dropWhile(line -> !line.startsWith("To add m" + member))
                 .skip(1)
                 .limit(4)
                 .map(String::strip)
                 .toList();
-        runPrinted(steps.get(0).replace("DATA_DIR", data(group, member)));
+        runPrinted(steps.get(0).replace("DATA_DIR", data(cluster, member)));
         String members = runPrinted(steps.get(1)).split("\"", -1)[1];
-        group.member(member)
+        cluster.member(member)
                 .withFlags("--name=m" + member, "--initial-cluster-state=existing", "--initial-cluster=" + members);
-        group.start(member);
-        assertThat(runPrinted(steps.get(3))).contains(group.id(member), "is a voter");
+        cluster.start(member);
+        assertThat(runPrinted(steps.get(3))).contains(cluster.id(member), "is a voter");
     }
 
     private static String runPrinted(String line) {
@@ -165,34 +169,35 @@ class RecoverTest {
     @Test
     @MostlyWaits
     void shouldTurnAStandbyIntoACluster() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            int standby = ReplicaTest.addReplica(group, "--replica");
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            int standby = ReplicaTest.addReplica(cluster, "--replica");
             Etcdutl.ours(
                             "quota",
                             "set",
                             "team/",
                             "--max-keys=1",
-                            "--endpoints=" + group.member(0).target())
+                            "--endpoints=" + cluster.member(0).target())
                     .success();
             // Commits the members. In its first 100 ms, a member has them only in its log.
-            group.ctl(standby, "defrag").success();
-            group.client(standby).put("team/a", "v", 0);
-            group.member(0).kill();
-            ServerProcess process = group.member(standby);
+            cluster.ctl(standby, "defrag").success();
+            cluster.client(standby).put("team/a", "v");
+            cluster.member(0).kill();
+            ServerProcess process = cluster.member(standby);
             process.kill();
 
-            process.withFlags(group.flags(standby, "existing", "--replica", "--force-new-cluster"));
-            assertThat(process.tryStart(Group.LIMIT)).isNotNull();
+            process.withFlags(cluster.flags(standby, "existing", "--replica", "--force-new-cluster"));
+            assertThat(process.tryStart(LIMIT)).isNotNull();
             assertThat(process.logTail()).contains("etcdutl recover");
 
             // As a process, to show that the distribution has all that the command needs.
-            assertThat(Command.etcdutl("recover", "--yes", data(group, standby)).success())
+            assertThat(Command.etcdutl("recover", "--yes", data(cluster, standby))
+                            .success())
                     .contains("(m1, learner)", "No usable directory was given of: m0.", "without --replica");
-            process.withFlags(group.flags(standby, "existing")).start();
-            assertThat(group.client(standby).status().getIsLearner()).isFalse();
-            assertThat(group.values(standby, "team/")).containsExactly("v");
-            assertThat(group.ctl(standby, "put", "team/b", "v").err()).contains("quota");
-            group.client(standby).put("other", "v", 0);
+            process.withFlags(cluster.flags(standby, "existing")).start();
+            assertThat(cluster.client(standby).status().getIsLearner()).isFalse();
+            assertThat(cluster.values(standby, "team/")).containsExactly("v");
+            assertThat(cluster.ctl(standby, "put", "team/b", "v").err()).contains("quota");
+            cluster.client(standby).put("other", "v");
         }
     }
 
@@ -202,13 +207,13 @@ class RecoverTest {
         String wal = "--wal-dir=" + directory.resolve("log");
         // etcd commits to its database so rarely that the last writes are only in the log.
         String[] flags = QuickElection.and(wal, "--backend-batch-interval=10m");
-        try (ServerProcess server = ServerProcess.start(Group.real(), directory.resolve("server"), flags);
-                Client client = new Client(server)) {
+        try (ServerProcess server = ServerProcess.start(real(), directory.resolve("server"), flags);
+                StubClient client = StubClient.retrying(server)) {
             String data = server.dataDirectory().toString();
             // Commits the members. An etcd that gets a signal right after its start exits without a commit.
-            Command.run(Command.etcdctl(server, "defrag"), Group.LIMIT).success();
-            for (Path next : List.of(Group.real(), Group.ours())) {
-                long revision = client.put("k", next.toString(), 0);
+            server.ctl("defrag").success();
+            for (Path next : List.of(real(), ours())) {
+                long revision = client.put("k", next.toString());
                 assertThat(recover(data, wal, "--timeout=1ms").err()).contains("in use by etcd");
                 server.kill();
                 assertThat(recover("--yes", data).out()).contains("if the member has --wal-dir, give it here too");
@@ -228,8 +233,8 @@ class RecoverTest {
                 Stream.concat(Stream.of("recover"), Stream.of(arguments)).toArray(String[]::new));
     }
 
-    private static String data(Group group, int member) {
-        return group.member(member).dataDirectory().toString();
+    private static String data(LocalCluster cluster, int member) {
+        return cluster.member(member).dataDirectory().toString();
     }
 
     private static String setAside(ServerProcess member) throws IOException {

@@ -1,9 +1,10 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.cluster.Group.ours;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -42,24 +43,24 @@ class RepairScaleTest {
         // With a short log, the learner receives the store, as it does in a cluster that has run for some time.
         List<String> flags =
                 List.of(Repairs.FLAG, Repairs.EMPTY_FLAG, "--snapshot-count=1000", "--snapshot-catchup-entries=500");
-        try (Group group = Group.bootstrap(directory, flags, ours(), ours(), ours())) {
-            group.makeLeader(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours(), ours(), ours())) {
+            cluster.makeLeader(0);
             Random random = new Random(1);
             byte[] value = new byte[VALUE_BYTES];
             for (long i = 0; i < MEGABYTES * 1_000_000L / VALUE_BYTES; i++) {
                 random.nextBytes(value);
-                group.client(0).put("big" + i, ByteString.copyFrom(value));
+                cluster.client(0).put("big" + i, ByteString.copyFrom(value));
             }
-            Repairs.fill(group);
-            group.makeLeader(0);
+            Repairs.fill(cluster);
+            cluster.makeLeader(0);
             AtomicBoolean done = new AtomicBoolean();
             List<CompletableFuture<Long>> clients = Stream.of(0, 1)
-                    .map(group::member)
+                    .map(cluster::member)
                     .map(member -> CompletableFuture.supplyAsync(
                             () -> writeAndRead(member, done), task -> new Thread(task).start()))
                     .toList();
 
-            ServerProcess member = group.member(2);
+            ServerProcess member = cluster.member(2);
             Duration took;
             try {
                 member.kill();
@@ -74,7 +75,7 @@ class RepairScaleTest {
             System.out.println("repair of " + MEGABYTES + " MB took " + took.toMillis() + " ms");
             clients.forEach(client -> assertThat(client.join()).isPositive());
             assertThat(took).isLessThan(Duration.ofMinutes(1));
-            Repairs.assertWhole(group);
+            Repairs.assertWhole(cluster);
         }
     }
 

@@ -1,17 +1,19 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.cluster.Group.LIMIT;
-import static dev.cairn.it.cluster.Group.ours;
-import static dev.cairn.it.cluster.Group.real;
 import static dev.cairn.it.cluster.Repairs.EMPTY_FLAG;
 import static dev.cairn.it.cluster.Repairs.FLAG;
 import static dev.cairn.it.cluster.Repairs.VALUE;
 import static dev.cairn.it.cluster.Repairs.assertWhole;
 import static dev.cairn.it.cluster.Repairs.awaitLine;
 import static dev.cairn.it.cluster.Repairs.awaitVoter;
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.PeerTls;
 import dev.cairn.it.process.Http;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
@@ -40,31 +42,32 @@ class RepairTest {
 
     @Test
     void shouldRepairARunningLeaderAndAnEmptiedMemberInTheirProcesses() {
-        try (Group group = Group.unstarted(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (LocalCluster cluster =
+                LocalCluster.unstarted(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             // The second initial member meets a member without a quorum, and the third one a cluster that serves.
-            CompletableFuture<Void> first = CompletableFuture.runAsync(() -> group.start(0));
+            CompletableFuture<Void> first = CompletableFuture.runAsync(() -> cluster.start(0));
             await().atMost(LIMIT)
                     .ignoreException(UncheckedIOException.class)
-                    .until(() -> group.member(0).log().contains("serving peer traffic"));
-            group.start(1);
+                    .until(() -> cluster.member(0).log().contains("serving peer traffic"));
+            cluster.start(1);
             first.join();
-            group.start(2);
-            Repairs.fill(group);
-            for (int i = 0; i < group.size(); i++) {
-                assertThat(group.member(i).log()).as("a new cluster").doesNotContain("repair: ");
+            cluster.start(2);
+            Repairs.fill(cluster);
+            for (int i = 0; i < cluster.size(); i++) {
+                assertThat(cluster.member(i).log()).as("a new cluster").doesNotContain("repair: ");
             }
 
-            group.makeLeader(1);
-            ServerProcess leader = group.member(1);
-            String oldId = group.id(1);
+            cluster.makeLeader(1);
+            ServerProcess leader = cluster.member(1);
+            String oldId = cluster.id(1);
             leader.await("a read of the damage", LIMIT, () -> {
                 if (Repairs.damage(leader, "lmdb")) {
-                    group.ctl(1, "get", "marked", "--consistency=s", "--command-timeout=2s");
+                    cluster.ctl(1, "get", "marked", "--consistency=s", "--command-timeout=2s");
                 }
                 return leader.log().contains("repair: begun");
             });
             awaitVoter(leader);
-            assertThat(group.id(1)).isNotEqualTo(oldId);
+            assertThat(cluster.id(1)).isNotEqualTo(oldId);
             assertThat(leader.dataDirectory().resolve("member/set-aside/lmdb/data.mdb"))
                     .isNotEmptyFile();
             assertThat(leader.page("/metrics"))
@@ -74,10 +77,10 @@ class RepairTest {
                             "cairn_repair_steps_total{step=\"joined\"} 1",
                             "cairn_repair_steps_total{step=\"promoted\"} 1");
 
-            group.member(2).kill();
-            group.member(2).withoutData().start();
-            awaitVoter(group.member(2));
-            assertWhole(group);
+            cluster.member(2).kill();
+            cluster.member(2).withoutData().start();
+            awaitVoter(cluster.member(2));
+            assertWhole(cluster);
         }
     }
 
@@ -85,27 +88,30 @@ class RepairTest {
     @Tag("long")
     @Tag("mixes")
     void shouldRepairBesideAnEtcdLeaderWithUsersCertificatesAndAnAlarm() throws IOException {
-        try (Group group = Group.bootstrap(directory, PeerTls.FILES, List.of(), real(), ours(), ours())) {
-            Repairs.fill(group);
-            group.makeLeader(0);
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(), PeerTls.FILES, real(), ours(), ours())) {
+            Repairs.fill(cluster);
+            cluster.makeLeader(0);
             String alarm = "{\"action\":\"ACTIVATE\",\"alarm\":\"CORRUPT\",\"memberID\":\""
-                    + Long.toUnsignedString(Long.parseUnsignedLong(group.id(2), 16)) + "\"}";
-            group.ctl(0, "user", "add", "root:secret").success();
-            group.ctl(0, "user", "grant-role", "root", "root").success();
+                    + Long.toUnsignedString(Long.parseUnsignedLong(cluster.id(2), 16)) + "\"}";
+            cluster.ctl(0, "user", "add", "root:secret").success();
+            cluster.ctl(0, "user", "grant-role", "root", "root").success();
             assertThat(Http.request(
-                            group.member(1), "POST", group.member(1).clientUrl() + "/v3/maintenance/alarm", alarm))
+                            cluster.member(1), "POST", cluster.member(1).clientUrl() + "/v3/maintenance/alarm", alarm))
                     .startsWith("200");
-            group.ctl(0, "auth", "enable").success();
+            cluster.ctl(0, "auth", "enable").success();
 
-            Repairs.damageLog(group.member(2));
-            group.member(2).withFlags(group.flags(2, "new", FLAG, EMPTY_FLAG)).start();
-            awaitVoter(group.member(2));
+            Repairs.damageLog(cluster.member(2));
+            cluster.member(2)
+                    .withFlags(cluster.flags(2, "new", FLAG, EMPTY_FLAG))
+                    .start();
+            awaitVoter(cluster.member(2));
 
             String root = "--user=root:secret";
-            assertThat(group.ctlUntilDone(0, root, "alarm", "list")).isEmpty();
-            assertThat(group.ctlUntilDone(2, root, "get", "marked")).contains(VALUE);
-            group.ctlUntilDone(0, root, "auth", "disable");
-            assertWhole(group);
+            assertThat(cluster.ctlUntilDone(0, root, "alarm", "list")).isEmpty();
+            assertThat(cluster.ctlUntilDone(2, root, "get", "marked")).contains(VALUE);
+            cluster.ctlUntilDone(0, root, "auth", "disable");
+            assertWhole(cluster);
         }
     }
 
@@ -113,28 +119,28 @@ class RepairTest {
     @Tag("long")
     @Tag("faults")
     void shouldRepairWithUsersAndAuditEachChange() throws IOException {
-        try (Group group = Group.unstarted(directory, List.of(), ours(), ours(), ours())) {
-            for (int i = 0; i < group.size(); i++) {
+        try (LocalCluster cluster = LocalCluster.unstarted(directory, List.of(), ours(), ours(), ours())) {
+            for (int i = 0; i < cluster.size(); i++) {
                 String audit = "--audit-log=" + directory.resolve("audit" + i);
-                group.member(i).withFlags(group.flags(i, "new", FLAG, EMPTY_FLAG, audit, "--bcrypt-cost=4"));
+                cluster.member(i).withFlags(cluster.flags(i, "new", FLAG, EMPTY_FLAG, audit, "--bcrypt-cost=4"));
             }
-            group.start(0, 1, 2);
-            Repairs.fill(group);
-            String oldId = group.id(2);
-            group.ctl(0, "user", "add", "root:secret").success();
-            group.ctl(0, "user", "grant-role", "root", "root").success();
-            group.ctl(0, "auth", "enable").success();
+            cluster.start(0, 1, 2);
+            Repairs.fill(cluster);
+            String oldId = cluster.id(2);
+            cluster.ctl(0, "user", "add", "root:secret").success();
+            cluster.ctl(0, "user", "grant-role", "root", "root").success();
+            cluster.ctl(0, "auth", "enable").success();
 
-            group.member(2).kill();
-            group.member(2).withoutData().start();
-            awaitVoter(group.member(2));
+            cluster.member(2).kill();
+            cluster.member(2).withoutData().start();
+            awaitVoter(cluster.member(2));
 
-            assertThat(group.ctlUntilDone(2, "--user=root:secret", "get", "marked"))
+            assertThat(cluster.ctlUntilDone(2, "--user=root:secret", "get", "marked"))
                     .contains(VALUE);
-            assertThat(group.ctl(2, "get", "marked").exit()).isNotZero();
+            assertThat(cluster.ctl(2, "get", "marked").exit()).isNotZero();
             await().atMost(LIMIT).untilAsserted(() -> {
                 StringBuilder lines = new StringBuilder();
-                for (int i = 0; i < group.size(); i++) {
+                for (int i = 0; i < cluster.size(); i++) {
                     lines.append(Files.readString(directory.resolve("audit" + i)));
                 }
                 assertThat(lines).contains("MemberRemove", oldId + " repair of m2", "MemberAdd", "MemberPromote");
@@ -146,16 +152,17 @@ class RepairTest {
     @Tag("long")
     @Tag("faults")
     void shouldReplaceAnOlderCopyAndAVolumeThatReturnsAfterItsRepair() throws IOException {
-        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
-            group.makeLeader(0);
-            ServerProcess member = group.member(2);
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+            cluster.makeLeader(0);
+            ServerProcess member = cluster.member(2);
             Path ids = member.dataDirectory().resolve("member/wal/directory-ids");
             await().atMost(LIMIT).until(() -> Files.readString(ids).contains("served true"));
             member.terminate(LIMIT);
             Path older = copy(member.dataDirectory(), "older");
             Path late = copy(member.dataDirectory(), "late");
             member.start();
-            Repairs.fill(group);
+            Repairs.fill(cluster);
 
             for (Path volume : List.of(older, late)) {
                 long repairs = Repairs.count(member, "repair: finished");
@@ -163,7 +170,7 @@ class RepairTest {
                 Files.move(volume, member.withoutData().dataDirectory(), StandardCopyOption.REPLACE_EXISTING);
                 member.start();
                 member.await("its repair", LIMIT, () -> Repairs.count(member, "repair: finished") > repairs);
-                assertWhole(group);
+                assertWhole(cluster);
                 assertThat(member.dataDirectory().resolve("member/set-aside"))
                         .isDirectoryContaining("glob:**/lmdb")
                         .isDirectoryNotContaining("glob:**/contained");
@@ -183,15 +190,16 @@ class RepairTest {
 
     @Test
     void shouldKeepItsFilesWithoutAQuorumAndStayOutAfterItsRemoval() throws IOException {
-        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
-            Repairs.fill(group);
-            String id = group.id(2);
-            ServerProcess damaged = group.member(2);
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+            Repairs.fill(cluster);
+            String id = cluster.id(2);
+            ServerProcess damaged = cluster.member(2);
             Repairs.damageLog(damaged);
-            group.member(1).kill();
+            cluster.member(1).kill();
 
             String pages = "http://127.0.0.1:" + Ports.next();
-            damaged.withFlags(group.flags(2, "new", FLAG, EMPTY_FLAG, "--listen-metrics-urls=" + pages));
+            damaged.withFlags(cluster.flags(2, "new", FLAG, EMPTY_FLAG, "--listen-metrics-urls=" + pages));
             CompletableFuture<String> end = CompletableFuture.supplyAsync(() -> damaged.tryStart(LIMIT));
             awaitLine(damaged, "quorum without this member");
             assertThat(Http.request(damaged, "GET", pages + "/livez", "")).startsWith("200");
@@ -202,48 +210,48 @@ class RepairTest {
             damaged.kill();
             end.join();
 
-            group.start(1);
-            group.changeUntilDone("member", "remove", id);
+            cluster.start(1);
+            cluster.changeUntilDone("member", "remove", id);
             assertThat(damaged.tryStart(LIMIT)).endsWith("exit code 0");
             assertThat(damaged.logTail()).contains("permanently removed");
             assertThat(damaged.dataDirectory().resolve("member/wal")).isNotEmptyDirectory();
             assertThat(damaged.dataDirectory().resolve("member/set-aside")).doesNotExist();
 
             assertThat(damaged.withoutData().tryStart(LIMIT)).endsWith("exit code 0");
-            assertThat(Repairs.members(group, 0)).hasSize(2);
+            assertThat(Repairs.members(cluster, 0)).hasSize(2);
         }
     }
 
     @Test
     void shouldLeaveAMissingVolumeAndAMemberThatNoStoreCouldReach() throws IOException {
-        try (Group group = Group.bootstrap(directory, List.of(FLAG), ours(), ours(), ours())) {
-            Repairs.fill(group);
-            group.makeLeader(0);
-            List<String> before = Repairs.members(group, 0);
-            ServerProcess member = group.member(2);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG), ours(), ours(), ours())) {
+            Repairs.fill(cluster);
+            cluster.makeLeader(0);
+            List<String> before = Repairs.members(cluster, 0);
+            ServerProcess member = cluster.member(2);
             member.terminate(LIMIT);
             Path volume = Files.move(member.dataDirectory(), directory.resolve("volume"));
 
-            assertThat(member.withFlags(group.flags(2, "existing", FLAG)).tryStart(LIMIT))
+            assertThat(member.withFlags(cluster.flags(2, "existing", FLAG)).tryStart(LIMIT))
                     .endsWith("exit code 1");
             assertThat(member.logTail()).contains("its volume may not be mounted");
 
             Files.move(volume, member.withoutData().dataDirectory(), StandardCopyOption.REPLACE_EXISTING);
             String elsewhere = "--listen-peer-urls=http://127.0.0.1:" + Ports.next();
-            member.withFlags(group.flags(2, "existing", FLAG, elsewhere, "--scrub-interval=1s"))
+            member.withFlags(cluster.flags(2, "existing", FLAG, elsewhere, "--scrub-interval=1s"))
                     .start();
             assertThat(Repairs.damage(member, "lmdb")).isTrue();
             awaitLine(member, "the peer cannot dial " + member.peerUrl());
-            assertThat(Repairs.members(group, 0)).isEqualTo(before);
+            assertThat(Repairs.members(cluster, 0)).isEqualTo(before);
         }
     }
 
     @Test
     void shouldLeaveTheOnlyMemberAlone() throws IOException {
-        try (Group group = Group.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
-            ServerProcess member = group.member(0);
-            group.client(0).put("marked", VALUE, 0);
-            group.client(0).put("later", "v".repeat(5000), 0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
+            ServerProcess member = cluster.member(0);
+            cluster.client(0).put("marked", VALUE);
+            cluster.client(0).put("later", "v".repeat(5000));
             Repairs.damageLog(member);
 
             assertThat(member.tryStart(LIMIT)).endsWith("exit code 1");

@@ -1,7 +1,9 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -48,21 +50,21 @@ final class Repairs {
 
     /** Stops the member and damages the middle of its log. */
     static void damageLog(ServerProcess member) throws IOException {
-        member.terminate(Group.LIMIT);
+        member.terminate(LIMIT);
         assertThat(damage(member, "wal")).isTrue();
     }
 
     /** Writes {@link #VALUE}, and more after it so that its damage does not look like a torn end. */
-    static void fill(Group group) {
-        group.client(0).put("marked", VALUE, 0);
+    static void fill(LocalCluster cluster) {
+        cluster.client(0).put("marked", VALUE);
         for (int i = 0; i < 30; i++) {
-            group.client(0).put("k" + i, "v".repeat(200), 0);
+            cluster.client(0).put("k" + i, "v".repeat(200));
         }
-        group.awaitEqualStores();
+        cluster.awaitEqualStores();
     }
 
     static void awaitLine(ServerProcess member, String text) {
-        member.await(text, Group.LIMIT, () -> member.log().contains(text));
+        member.await(text, LIMIT, () -> member.log().contains(text));
     }
 
     static long count(ServerProcess member, String text) {
@@ -74,21 +76,21 @@ final class Repairs {
     }
 
     /** The rows of {@code etcdctl member list}. */
-    static List<String> members(Group group, int asked) {
-        return group.ctlUntilDone(asked, "member", "list").lines().toList();
+    static List<String> members(LocalCluster cluster, int asked) {
+        return cluster.ctlUntilDone(asked, "member", "list").lines().toList();
     }
 
     /** Checks that every process is a voter under its name and URL, and has the data. */
-    static void assertWhole(Group group) {
-        List<String> members = members(group, 0);
-        assertThat(members).hasSize(group.size());
-        for (int i = 0; i < group.size(); i++) {
-            ServerProcess member = group.member(i);
+    static void assertWhole(LocalCluster cluster) {
+        List<String> members = members(cluster, 0);
+        assertThat(members).hasSize(cluster.size());
+        for (int i = 0; i < cluster.size(); i++) {
+            ServerProcess member = cluster.member(i);
             assertThat(members)
-                    .contains(group.id(i) + ", started, m" + i + ", " + member.peerUrl() + ", " + member.clientUrl()
+                    .contains(cluster.id(i) + ", started, m" + i + ", " + member.peerUrl() + ", " + member.clientUrl()
                             + ", false");
-            assertThat(group.values(i, "marked")).containsExactly(VALUE);
+            assertThat(cluster.values(i, "marked")).containsExactly(VALUE);
         }
-        group.awaitEqualStores();
+        cluster.awaitEqualStores();
     }
 }

@@ -1,8 +1,13 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
@@ -22,78 +27,78 @@ class ReplicaTest {
     Path directory;
 
     /** Adds a replica through the first member and starts it; returns its number. */
-    static int addReplica(Group group, String... flags) {
-        int replica = group.prepare(Group.ours());
-        ServerProcess process = group.member(replica);
-        group.changeUntilDone("member", "add", "m" + replica, "--learner", "--peer-urls=" + process.peerUrl());
-        process.withFlags(group.flags(replica, "existing", flags));
-        group.start(replica);
+    static int addReplica(LocalCluster cluster, String... flags) {
+        int replica = cluster.prepare(ours());
+        ServerProcess process = cluster.member(replica);
+        cluster.changeUntilDone("member", "add", "m" + replica, "--learner", "--peer-urls=" + process.peerUrl());
+        process.withFlags(cluster.flags(replica, "existing", flags));
+        cluster.start(replica);
         return replica;
     }
 
     @Test
     @MostlyWaits
     void shouldServeBesideEtcd() {
-        try (Group group = Group.bootstrap(directory, Group.real(), Group.real(), Group.real())) {
-            int replica = addReplica(group, "--replica");
-            assertServes(group, replica);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real(), real(), real())) {
+            int replica = addReplica(cluster, "--replica");
+            assertServes(cluster, replica);
 
             // The step back: the cluster is as it was.
-            String id = group.ctlUntilDone(0, "--user=root:secret", "member", "list")
+            String id = cluster.ctlUntilDone(0, "--user=root:secret", "member", "list")
                     .lines()
                     .filter(line -> line.contains(", m3, ") && line.endsWith("true"))
                     .findFirst()
                     .orElseThrow()
                     .split(",")[0];
-            group.changeUntilDone("--user=root:secret", "member", "remove", id);
-            group.ctlUntilDone(0, "--user=root:secret", "put", "after", "v");
+            cluster.changeUntilDone("--user=root:secret", "member", "remove", id);
+            cluster.ctlUntilDone(0, "--user=root:secret", "put", "after", "v");
         }
     }
 
     @Test
     @MostlyWaits
     void shouldServeBesideCairn() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            assertServes(group, addReplica(group, "--replica"));
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            assertServes(cluster, addReplica(cluster, "--replica"));
         }
     }
 
     @Test
     @MostlyWaits
     void shouldNotBeReadyWithoutTheLeaderAndVoteOnlyWhenPromoted() {
-        try (Group group = Group.bootstrap(directory, Group.ours())) {
-            int number = addReplica(group, "--replica", "--replica-max-lag=2s");
-            ServerProcess replica = group.member(number);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            int number = addReplica(cluster, "--replica", "--replica-max-lag=2s");
+            ServerProcess replica = cluster.member(number);
             awaitPage(replica, "/readyz?verbose", "200 ", "[+]non_learner ok", "[+]replica_lag ok");
             assertThat(replica.page("/metrics")).contains("\ncairn_replica 1\n", "\ncairn_replica_lag_seconds ");
-            long revision = group.client(0).put("k", "old", 0);
+            long revision = cluster.client(0).put("k", "old");
             // The watches of etcdctl require a leader, like those of Kubernetes.
             Command watch = Command.start(Command.etcdctl(replica, "watch", "k", "--rev=" + revision));
-            watch.awaitLines(3, Group.LIMIT);
+            watch.awaitLines(3, LIMIT);
 
             // Connections stay open, as when a network drops all packets.
-            group.signal(0, "STOP");
+            cluster.signal(0, "STOP");
             awaitPage(replica, "/readyz/replica_lag", "503 [-]replica_lag failed: up to ");
             awaitPage(replica, "/health", "503 ", "RAFT NO LEADER");
-            assertThat(watch.await(Group.LIMIT).err()).contains("no leader");
+            assertThat(watch.await(LIMIT).err()).contains("no leader");
             assertThat(replica.page("/livez")).startsWith("200 ");
-            assertThat(group.ctl(number, "get", "k", "--consistency=s").success())
+            assertThat(cluster.ctl(number, "get", "k", "--consistency=s").success())
                     .contains("old");
-            assertThat(group.ctl(number, "get", "k", "--command-timeout=1s").exit())
+            assertThat(cluster.ctl(number, "get", "k", "--command-timeout=1s").exit())
                     .isNotZero();
 
-            group.signal(0, "CONT");
+            cluster.signal(0, "CONT");
             awaitPage(replica, "/readyz", "200 ");
             assertThat(replica.log()).contains("replica lags behind the leader");
-            assertThat(group.client(number).status().getIsLearner()).isTrue();
+            assertThat(cluster.client(number).status().getIsLearner()).isTrue();
 
-            group.changeUntilDone("member", "promote", group.id(number));
-            replica.await("a warning", Group.LIMIT, () -> replica.logTail().contains("has --replica but is a voter"));
+            cluster.changeUntilDone("member", "promote", cluster.id(number));
+            replica.await("a warning", LIMIT, () -> replica.logTail().contains("has --replica but is a voter"));
             assertThat(replica.page("/metrics")).contains("\ncairn_replica 0\n");
             // Its cluster now needs it, so the flag must not keep it from starting.
             replica.kill();
             replica.start();
-            group.makeLeader(number);
+            cluster.makeLeader(number);
             awaitPage(replica, "/readyz", "200 ");
         }
     }
@@ -101,17 +106,17 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopAndLeaveEtcdAloneIfItsQuotaIsTooSmall() throws IOException {
-        try (Group group = Group.bootstrap(directory, Group.real())) {
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
             Path password = Files.writeString(directory.resolve("password"), "secret");
             int number = addReplica(
-                    group, "--replica", "--quota-backend-bytes=1000000", "--initial-root-password-file=" + password);
-            assertThat(group.ctl(0, "auth", "status").out()).contains("Status: false");
-            assertThat(group.member(number).log()).contains("a replica does not create root");
+                    cluster, "--replica", "--quota-backend-bytes=1000000", "--initial-root-password-file=" + password);
+            assertThat(cluster.ctl(0, "auth", "status").out()).contains("Status: false");
+            assertThat(cluster.member(number).log()).contains("a replica does not create root");
 
             for (int i = 0; i < 4; i++) {
-                group.client(0).put("large" + i, ByteString.copyFrom(new byte[500_000]));
+                cluster.client(0).put("large" + i, ByteString.copyFrom(new byte[500_000]));
             }
-            assertStopsAlone(group, number, "give it their --quota-backend-bytes");
+            assertStopsAlone(cluster, number, "give it their --quota-backend-bytes");
         }
     }
 
@@ -119,35 +124,35 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopAndLeaveEtcdAloneIfItsDataDiffers() throws Exception {
-        try (Group group = Group.bootstrap(directory, List.of("--corrupt-check-time=1s"), Group.real())) {
-            int number = addDamagedLearner(group);
-            ServerProcess replica = group.member(number);
-            replica.withProgram(Group.ours())
-                    .withFlags(group.flags(number, "existing", "--replica"))
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of("--corrupt-check-time=1s"), real())) {
+            int number = addDamagedLearner(cluster);
+            ServerProcess replica = cluster.member(number);
+            replica.withProgram(ours())
+                    .withFlags(cluster.flags(number, "existing", "--replica"))
                     .start();
-            ServerProcess voter = group.member(0);
-            voter.await("a check", Group.LIMIT, () -> voter.logTail().contains("a replica takes no part"));
-            replica.terminate(Group.LIMIT);
+            ServerProcess voter = cluster.member(0);
+            voter.await("a check", LIMIT, () -> voter.logTail().contains("a replica takes no part"));
+            replica.terminate(LIMIT);
 
-            replica.withFlags(group.flags(number, "existing", "--replica", "--corrupt-check-time=1s"))
-                    .tryStart(Group.LIMIT);
-            assertStopsAlone(group, number, "its keys differ from those of the voters");
+            replica.withFlags(cluster.flags(number, "existing", "--replica", "--corrupt-check-time=1s"))
+                    .tryStart(LIMIT);
+            assertStopsAlone(cluster, number, "its keys differ from those of the voters");
         }
     }
 
     @Test
     @MostlyWaits
     void shouldRaiseNoAlarmForTheDataOfALearnerUntilItVotes() throws Exception {
-        try (Group group = Group.bootstrap(directory, List.of("--corrupt-check-time=1s"), Group.ours())) {
-            int number = addDamagedLearner(group);
-            group.start(number);
-            ServerProcess leader = group.member(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of("--corrupt-check-time=1s"), ours())) {
+            int number = addDamagedLearner(cluster);
+            cluster.start(number);
+            ServerProcess leader = cluster.member(0);
             long before = finishedChecks(leader);
-            leader.await("a whole check", Group.LIMIT, () -> finishedChecks(leader) >= before + 2);
-            assertThat(group.client(0).alarms()).isEmpty();
+            leader.await("a whole check", LIMIT, () -> finishedChecks(leader) >= before + 2);
+            assertThat(cluster.client(0).alarms()).isEmpty();
 
-            group.changeUntilDone("member", "promote", group.id(number));
-            leader.await("the alarm", Group.LIMIT, () -> leader.logTail().contains("alarm raised"));
+            cluster.changeUntilDone("member", "promote", cluster.id(number));
+            leader.await("the alarm", LIMIT, () -> leader.logTail().contains("alarm raised"));
         }
     }
 
@@ -159,39 +164,39 @@ class ReplicaTest {
     }
 
     /** Adds an etcd learner, stops it and changes a value in its database; returns its number. */
-    private static int addDamagedLearner(Group group) throws Exception {
-        group.client(0).putMany("before-", 50);
-        int number = group.prepare(Group.real());
-        ServerProcess learner = group.member(number);
-        group.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + learner.peerUrl());
-        learner.withFlags(group.flags(number, "existing")).start();
-        long revision = group.client(0).revision();
+    private static int addDamagedLearner(LocalCluster cluster) throws Exception {
+        cluster.client(0).putMany("before-", 50);
+        int number = cluster.prepare(real());
+        ServerProcess learner = cluster.member(number);
+        cluster.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + learner.peerUrl());
+        learner.withFlags(cluster.flags(number, "existing")).start();
+        long revision = cluster.client(0).revision();
         // etcd serves before it has caught up.
-        learner.await("the keys", Group.LIMIT, () -> group.client(number).revision() >= revision);
-        learner.terminate(Group.LIMIT);
+        learner.await("the keys", LIMIT, () -> cluster.client(number).revision() >= revision);
+        learner.terminate(LIMIT);
         Path database = learner.dataDirectory().resolve("member/snap/db");
-        Command.run(List.of(Programs.real("bolt").toString(), "damage", database.toString()), Group.LIMIT)
+        Command.run(List.of(Programs.real("bolt").toString(), "damage", database.toString()), LIMIT)
                 .success();
         return number;
     }
 
-    private static void assertStopsAlone(Group group, int number, String reason) {
-        assertThat(group.member(number).awaitEnd(Group.LIMIT)).isOne();
-        assertThat(group.member(number).log()).contains(reason);
-        assertThat(group.client(0).alarms()).isEmpty();
-        group.ctl(0, "put", "after", "v").success();
+    private static void assertStopsAlone(LocalCluster cluster, int number, String reason) {
+        assertThat(cluster.member(number).awaitEnd(LIMIT)).isOne();
+        assertThat(cluster.member(number).log()).contains(reason);
+        assertThat(cluster.client(0).alarms()).isEmpty();
+        cluster.ctl(0, "put", "after", "v").success();
     }
 
     /** Ends with authentication enabled. */
-    private static void assertServes(Group group, int number) {
-        ServerProcess replica = group.member(number);
-        Client voter = group.client(0);
-        Client client = group.client(number);
+    private static void assertServes(LocalCluster cluster, int number) {
+        ServerProcess replica = cluster.member(number);
+        StubClient voter = cluster.client(0);
+        StubClient client = cluster.client(number);
         assertThat(client.status().getIsLearner()).isTrue();
         for (int i = 0; i < 100; i++) {
-            voter.put("k", "voter" + i, 0);
+            voter.put("k", "voter" + i);
             assertThat(client.values("k", "")).containsExactly("voter" + i);
-            client.put("k", "replica" + i, 0);
+            client.put("k", "replica" + i);
             assertThat(voter.values("k", "")).containsExactly("replica" + i);
         }
 
@@ -201,17 +206,16 @@ class ReplicaTest {
         assertThat(client.keepAlive(lease)).isEqualTo(600);
         assertThat(client.timeToLive(lease).getKeysCount()).isOne();
         client.revoke(lease);
-        assertThat(watch.awaitLines(5, Group.LIMIT)).startsWith("PUT\nleased\nv\nDELETE\nleased\n");
+        assertThat(watch.awaitLines(5, LIMIT)).startsWith("PUT\nleased\nv\nDELETE\nleased\n");
         watch.kill();
 
-        Command holder = Command.start(Command.etcdctl(group.member(0), "lock", "mutex"));
-        holder.awaitLines(1, Group.LIMIT);
+        Command holder = Command.start(Command.etcdctl(cluster.member(0), "lock", "mutex"));
+        holder.awaitLines(1, LIMIT);
         Command waiter = Command.start(Command.etcdctl(replica, "lock", "mutex", "echo", "locked"));
-        replica.await(
-                "a waiter", Group.LIMIT, () -> client.values("mutex/", "mutex0").size() == 2);
-        holder.stop(Group.LIMIT);
-        assertThat(waiter.await(Group.LIMIT).success()).contains("locked");
-        group.awaitEqualStores();
+        replica.await("a waiter", LIMIT, () -> client.values("mutex/", "mutex0").size() == 2);
+        holder.stop(LIMIT);
+        assertThat(waiter.await(LIMIT).success()).contains("locked");
+        cluster.awaitEqualStores();
         awaitPage(replica, "/readyz", "200 ");
 
         for (String command : List.of(
@@ -222,16 +226,16 @@ class ReplicaTest {
                 "role grant-permission team readwrite --prefix team/",
                 "user grant-role ada team",
                 "auth enable")) {
-            group.ctl(number, command.split(" ")).success();
+            cluster.ctl(number, command.split(" ")).success();
         }
-        group.ctl(number, "--user=ada:word", "put", "team/a", "hers").success();
-        assertThat(group.ctl(0, "--user=ada:word", "get", "team/a").success()).contains("hers");
-        assertThat(group.ctl(number, "--user=ada:word", "get", "k").err()).contains("permission denied");
-        assertThat(group.ctl(number, "get", "team/a").err()).contains("user name is empty");
+        cluster.ctl(number, "--user=ada:word", "put", "team/a", "hers").success();
+        assertThat(cluster.ctl(0, "--user=ada:word", "get", "team/a").success()).contains("hers");
+        assertThat(cluster.ctl(number, "--user=ada:word", "get", "k").err()).contains("permission denied");
+        assertThat(cluster.ctl(number, "get", "team/a").err()).contains("user name is empty");
     }
 
     private static void awaitPage(ServerProcess server, String path, String... parts) {
-        server.await(path + " with " + List.of(parts), Group.LIMIT, () -> {
+        server.await(path + " with " + List.of(parts), LIMIT, () -> {
             String page = server.page(path);
             return List.of(parts).stream().allMatch(page::contains);
         });

@@ -1,8 +1,11 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.kit.LocalCluster;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -24,10 +27,10 @@ class RestoredRevisionTest {
 
     /** Returns the revision of a write after the snapshot. */
     private long saveAndWriteOn() {
-        try (Group old = Group.bootstrap(directory.resolve("old"), Group.real())) {
-            old.client(0).put("key", "saved", 0);
+        try (LocalCluster old = LocalCluster.bootstrap(directory.resolve("old"), real())) {
+            old.client(0).put("key", "saved");
             old.ctl(0, "snapshot", "save", snapshot().toString()).success();
-            old.client(0).put("key", "undone", 0);
+            old.client(0).put("key", "undone");
             return old.client(0).revision();
         }
     }
@@ -36,13 +39,14 @@ class RestoredRevisionTest {
     @ValueSource(ints = {1, 3})
     void shouldEndOldWatchesAndBeginAtOneRevision(int size) {
         long seen = saveAndWriteOn();
-        Path[] servers = Collections.nCopies(size, Group.ours()).toArray(Path[]::new);
-        try (Group group = Group.restore(directory.resolve("new"), List.of(), snapshot(), Etcdutl::ours, servers)) {
-            long first = group.client(0).revision();
+        Path[] servers = Collections.nCopies(size, ours()).toArray(Path[]::new);
+        try (LocalCluster cluster =
+                LocalCluster.restore(directory.resolve("new"), List.of(), snapshot(), Etcdutl::ours, servers)) {
+            long first = cluster.client(0).revision();
             assertThat(first).isGreaterThan(seen);
-            assertThat(group.client(size - 1).revision()).isEqualTo(first);
-            assertThat(group.ctl(0, "get", "key").success()).contains("saved");
-            assertThat(group.ctl(0, "watch", "key", "--rev=" + (seen + 1)).err())
+            assertThat(cluster.client(size - 1).revision()).isEqualTo(first);
+            assertThat(cluster.ctl(0, "get", "key").success()).contains("saved");
+            assertThat(cluster.ctl(0, "watch", "key", "--rev=" + (seen + 1)).err())
                     .contains("required revision has been compacted");
         }
     }

@@ -1,8 +1,10 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -41,13 +43,13 @@ class RevokedRenewalTest {
         try (ServerProcess server =
                 ServerProcess.prepare(Programs.ours(), directory).withFailPoints()) {
             server.start();
-            try (Client renewing = new Client(server);
-                    Client revoking = new Client(server)) {
+            try (StubClient renewing = StubClient.retrying(server);
+                    StubClient revoking = StubClient.retrying(server)) {
                 long lease = revoking.grant(60);
                 String place = server.controlUrl() + PLACE;
                 control("PUT", place, "1*sleep(\"3s\")");
                 CompletableFuture<Long> renewal = CompletableFuture.supplyAsync(() -> renewing.keepAlive(lease));
-                await().atMost(Group.LIMIT)
+                await().atMost(LIMIT)
                         .until(() -> control("GET", place + "/count", "").trim().equals("1"));
                 revoking.revoke(lease);
                 assertThat(renewal.join()).isZero();

@@ -1,8 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.FailPointControl;
+import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,16 +26,16 @@ class SlowApplyRenewalTest {
 
     @Test
     void shouldRenewAllButTheRevokedLease() {
-        try (Group group =
-                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
-            int leading = group.awaitLeader();
-            try (Client leader = new Client(group.member(leading));
-                    Client follower = new Client(group.member((leading + 1) % 3))) {
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+            int leading = cluster.awaitLeader();
+            try (StubClient leader = StubClient.retrying(cluster.member(leading));
+                    StubClient follower = StubClient.retrying(cluster.member((leading + 1) % 3))) {
                 long living = leader.grant(TTL);
                 long revoked = leader.grant(TTL);
                 long revision = leader.put("key", "value", revoked);
                 assertThat(follower.keepAlive(living)).isEqualTo(TTL);
-                FailPointControl.set(group.member(leading), "beforeApplyOneEntryNormal", "1*sleep(\"4s\")");
+                FailPointControl.set(cluster.member(leading), "beforeApplyOneEntryNormal", "1*sleep(\"4s\")");
 
                 follower.revoke(revoked);
 

@@ -1,8 +1,11 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
@@ -28,24 +31,24 @@ class SlowApplyTokenTest {
 
     @Test
     void shouldWaitForTheEntryOfAToken() {
-        try (Group group =
-                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
-            int leader = group.awaitLeader();
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+            int leader = cluster.awaitLeader();
             int follower = (leader + 1) % 3;
-            group.ctl(follower, "put", "key", "value").success();
-            group.ctl(follower, "user", "add", "root:secret").success();
-            group.ctl(follower, "auth", "enable").success();
-            FailPointControl.set(group.member(follower), "beforeApplyOneEntryNormal", "1*sleep(\"2s\")");
+            cluster.ctl(follower, "put", "key", "value").success();
+            cluster.ctl(follower, "user", "add", "root:secret").success();
+            cluster.ctl(follower, "auth", "enable").success();
+            FailPointControl.set(cluster.member(follower), "beforeApplyOneEntryNormal", "1*sleep(\"2s\")");
 
-            String token = logIn(group.member(leader));
+            String token = logIn(cluster.member(leader));
 
-            assertThat(read(group.member(follower), token)).isEqualTo("value");
+            assertThat(read(cluster.member(follower), token)).isEqualTo("value");
         }
     }
 
     private static String logIn(ServerProcess member) {
         var login = AuthenticateRequest.newBuilder().setName("root").setPassword("secret");
-        try (Client client = new Client(member)) {
+        try (StubClient client = StubClient.retrying(member)) {
             return AuthGrpc.newBlockingStub(client.channel())
                     .authenticate(login.build())
                     .getToken();
@@ -57,7 +60,7 @@ class SlowApplyTokenTest {
         headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
         var range =
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).setSerializable(true);
-        try (Client client = new Client(member)) {
+        try (StubClient client = StubClient.retrying(member)) {
             return KVGrpc.newBlockingStub(client.channel())
                     .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                     .range(range.build())

@@ -1,8 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -45,48 +49,47 @@ class SnapshotCatchUpTest {
     }
 
     private static Path server(boolean ours) {
-        return ours ? Group.ours() : Group.real();
+        return ours ? ours() : real();
     }
 
-    private Group bootstrap(boolean leader, boolean lagging) {
-        Group group = Group.bootstrap(directory, FLAGS, server(leader), Group.real(), server(lagging));
-        group.makeLeader(0);
-        return group;
+    private LocalCluster bootstrap(boolean leader, boolean lagging) {
+        LocalCluster cluster = LocalCluster.bootstrap(directory, FLAGS, server(leader), real(), server(lagging));
+        cluster.makeLeader(0);
+        return cluster;
     }
 
-    private static void awaitSnapshot(Group group) {
-        await("a snapshot")
-                .atMost(Group.LIMIT)
-                .pollDelay(Duration.ZERO)
+    private static void awaitSnapshot(LocalCluster cluster) {
+        poll("a snapshot")
                 .pollInterval(Duration.ofMillis(5))
-                .until(() -> group.member(2).logTail().contains(RECEIVING));
+                .until(() -> cluster.member(2).logTail().contains(RECEIVING));
     }
 
-    private static void assertCaughtUp(Group group) {
-        group.awaitEqualStores();
+    private static void assertCaughtUp(LocalCluster cluster) {
+        cluster.awaitEqualStores();
         for (String table : List.of("lease list", "user list", "member list")) {
-            assertThat(group.ctlUntilDone(2, table.split(" "))).isEqualTo(group.ctlUntilDone(0, table.split(" ")));
+            assertThat(cluster.ctlUntilDone(2, table.split(" "))).isEqualTo(cluster.ctlUntilDone(0, table.split(" ")));
         }
-        group.ctlUntilDone(2, "put", "from-the-last", "v");
-        assertThat(group.values(0, "from-the-last")).containsExactly("v");
-        group.awaitEqualStores();
+        cluster.ctlUntilDone(2, "put", "from-the-last", "v");
+        assertThat(cluster.values(0, "from-the-last")).containsExactly("v");
+        cluster.awaitEqualStores();
     }
 
     /** The store is replaced while watchers and readers use the member, which was only paused. */
     @ParameterizedTest
     @MethodSource("pairs")
     void shouldCatchUpWhileItServes(boolean leader, boolean lagging) throws Exception {
-        try (Group group = bootstrap(leader, lagging)) {
-            Command watch = Command.start(Command.etcdctl(group.member(2), "watch", "--prefix", "missed-", "--rev=2"));
+        try (LocalCluster cluster = bootstrap(leader, lagging)) {
+            Command watch =
+                    Command.start(Command.etcdctl(cluster.member(2), "watch", "--prefix", "missed-", "--rev=2"));
             try {
-                group.client(0).putMany("missed-a", 100);
-                watch.awaitLines(3 * 100, Group.LIMIT);
-                group.signal(2, "STOP");
-                group.client(0).putMany("missed-b", MESSAGES_MAX, 1);
-                group.client(0).putMany("missed-c", MISSED);
-                group.signal(2, "CONT");
-                awaitSnapshot(group);
-                String seen = watch.awaitLines(3 * (100 + MESSAGES_MAX + MISSED), Group.LIMIT);
+                cluster.client(0).putMany("missed-a", 100);
+                watch.awaitLines(3 * 100, LIMIT);
+                cluster.signal(2, "STOP");
+                cluster.client(0).putMany("missed-b", MESSAGES_MAX, 1);
+                cluster.client(0).putMany("missed-c", MISSED);
+                cluster.signal(2, "CONT");
+                awaitSnapshot(cluster);
+                String seen = watch.awaitLines(3 * (100 + MESSAGES_MAX + MISSED), LIMIT);
                 List<String> keys =
                         seen.lines().filter(line -> line.startsWith("missed-")).toList();
                 assertThat(keys).hasSize(100 + MESSAGES_MAX + MISSED).doesNotHaveDuplicates();
@@ -97,38 +100,38 @@ class SnapshotCatchUpTest {
             } finally {
                 watch.kill();
             }
-            assertCaughtUp(group);
+            assertCaughtUp(cluster);
         }
     }
 
     @Test
     void shouldLeaveTheSnapshotToAnotherLeaderIfItsStoreIsDamaged() throws Exception {
-        try (Group group = bootstrap(true, false)) {
-            ServerProcess damaged = group.member(0);
-            Repairs.fill(group);
-            group.member(2).kill();
-            group.client(0).putMany("missed", MISSED);
+        try (LocalCluster cluster = bootstrap(true, false)) {
+            ServerProcess damaged = cluster.member(0);
+            Repairs.fill(cluster);
+            cluster.member(2).kill();
+            cluster.client(0).putMany("missed", MISSED);
             assertThat(Repairs.damage(damaged, "lmdb")).isTrue();
-            group.makeLeader(0);
+            cluster.makeLeader(0);
 
-            group.start(2);
+            cluster.start(2);
 
-            assertThat(group.values(2, "marked")).containsExactly(Repairs.VALUE);
+            assertThat(cluster.values(2, "marked")).containsExactly(Repairs.VALUE);
             Repairs.awaitLine(damaged, "cannot send a damaged store; transferring leadership");
             Repairs.awaitLine(damaged, "scrub found damage");
-            group.ctlUntilDone(0, "put", "still", "serves");
+            cluster.ctlUntilDone(0, "put", "still", "serves");
         }
     }
 
     @Test
     void shouldNeedNoSnapshotAfterAShortAbsenceByDefault() throws Exception {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.real(), Group.ours())) {
-            group.makeLeader(0);
-            group.member(2).kill();
-            group.client(0).putMany("missed-", 8000);
-            group.start(2);
-            group.awaitEqualStores();
-            assertThat(group.member(2).log()).doesNotContain(RECEIVING);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), real(), ours())) {
+            cluster.makeLeader(0);
+            cluster.member(2).kill();
+            cluster.client(0).putMany("missed-", 8000);
+            cluster.start(2);
+            cluster.awaitEqualStores();
+            assertThat(cluster.member(2).log()).doesNotContain(RECEIVING);
         }
     }
 
@@ -139,28 +142,26 @@ class SnapshotCatchUpTest {
     void shouldRecoverFromKillsWhileItCatchesUp() throws Exception {
         long seed = Seed.choose();
         Random random = new Random(seed);
-        try (Group group = bootstrap(true, true)) {
-            group.client(0).putMany("before-", 200);
-            group.member(2).kill();
-            group.client(0).putMany("missed-", MISSED);
+        try (LocalCluster cluster = bootstrap(true, true)) {
+            cluster.client(0).putMany("before-", 200);
+            cluster.member(2).kill();
+            cluster.client(0).putMany("missed-", MISSED);
             for (int round = 0; round < 5; round++) {
-                Thread starting = group.member(2).startInBackground(Group.LIMIT);
+                Thread starting = cluster.member(2).startInBackground(LIMIT);
                 // Once a round has completed the installation, the later rounds have no snapshot to receive.
-                await("a snapshot, or the end of it")
-                        .atMost(Group.LIMIT)
-                        .pollDelay(Duration.ZERO)
+                poll("a snapshot, or the end of it")
                         .pollInterval(Duration.ofMillis(5))
                         .until(() -> {
-                            String log = group.member(2).logTail();
+                            String log = cluster.member(2).logTail();
                             return log.contains(RECEIVING) || log.contains("ready to serve client requests");
                         });
                 // Any time is suitable, since the test is about kills at arbitrary times.
                 TimeUnit.MILLISECONDS.sleep(random.nextInt(300));
-                group.member(2).kill();
+                cluster.member(2).kill();
                 starting.join();
             }
-            group.start(2);
-            assertCaughtUp(group);
+            cluster.start(2);
+            assertCaughtUp(cluster);
         } catch (AssertionError e) {
             throw new AssertionError("replay: " + Seed.replay(seed), e);
         }

@@ -1,11 +1,14 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
@@ -47,29 +50,25 @@ class StallTest {
     Path directory;
 
     private static void putWithoutResponse(ServerProcess server) {
-        assertThat(Command.run(Command.etcdctl(server, "--command-timeout=1s", "put", "a", "b"), Group.LIMIT)
-                        .exit())
-                .isNotZero();
+        assertThat(server.ctl("--command-timeout=1s", "put", "a", "b").exit()).isNotZero();
     }
 
     @Test
     @MostlyWaits
     void shouldBeLiveButNotReadyWhileTheLogLoopStalls() {
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory).withFailPoints()) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory).withFailPoints()) {
             server.start();
             assertThat(server.page("/readyz")).isEqualTo("200 ok");
             FailPointControl.set(server, "raftBeforeSave", FOREVER);
             putWithoutResponse(server);
 
             assertThat(server.page("/readyz")).startsWith("503").contains("linearizable_read failed");
-            assertThat(Command.run(Command.etcdctl(server, "--command-timeout=30s", "put", "a", "c"), Group.LIMIT)
-                            .toString())
+            assertThat(server.ctl("--command-timeout=30s", "put", "a", "c").toString())
                     .contains("etcdserver: request timed out");
             // Long enough for a deadlock to be told from a slow disk.
             server.await(
                     "a long stall",
-                    Group.LIMIT,
+                    LIMIT,
                     () -> server.page("/health")
                             .matches("503 .*etcd-raft has made no progress for (1[1-9]|[2-9][0-9])s.*"));
             assertThat(server.page("/livez")).isEqualTo("200 ok");
@@ -89,25 +88,25 @@ class StallTest {
 
     @Test
     void shouldTransferLeadershipWhenTheApplyLoopStalls() {
-        try (Group group =
-                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
-            int leader = group.awaitLeader();
-            ServerProcess stuck = group.member(leader);
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+            int leader = cluster.awaitLeader();
+            ServerProcess stuck = cluster.member(leader);
             FailPointControl.set(stuck, "beforeApplyOneEntryNormal", FOREVER);
             putWithoutResponse(stuck);
-            stuck.await("another leader", Group.LIMIT, () -> group.awaitLeader() != leader);
+            stuck.await("another leader", LIMIT, () -> cluster.awaitLeader() != leader);
             assertThat(stuck.page("/readyz")).contains("etcd-apply has made no progress");
-            group.ctlUntilDone((leader + 1) % 3, "put", "a", "c");
+            cluster.ctlUntilDone((leader + 1) % 3, "put", "a", "c");
         }
     }
 
     @Test
     @MostlyWaits
     void shouldNotReportALongTurnThatAppliesEntries() {
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory, "--election-timeout=500")
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory, "--election-timeout=500")
                 .withFailPoints()) {
             server.start();
-            try (Client client = new Client(server)) {
+            try (StubClient client = StubClient.retrying(server)) {
                 long first = client.revision();
                 FailPointControl.set(server, "beforeApplyOneEntryNormal", "sleep(200)");
                 List<Future<?>> puts = new ArrayList<>();
@@ -116,7 +115,7 @@ class StallTest {
                             .put(PutRequest.newBuilder().setKey(bytes("a")).build()));
                 }
                 // The last ones may time out.
-                server.await("all puts", Group.LIMIT, () -> puts.stream().allMatch(Future::isDone));
+                server.await("all puts", LIMIT, () -> puts.stream().allMatch(Future::isDone));
                 assertThat(client.revision()).isGreaterThan(first + 10);
             }
             assertThat(server.log()).doesNotContain("loop makes no progress");
@@ -126,10 +125,10 @@ class StallTest {
     @Test
     @MostlyWaits
     void shouldEndWatchesThatRequireALeaderAndFailHealthUntilTheDiskRecovers() {
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory, "--election-timeout=500")
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory, "--election-timeout=500")
                 .withFailPoints()) {
             server.start();
-            try (Client client = new Client(server)) {
+            try (StubClient client = StubClient.retrying(server)) {
                 Supplier<ServingStatus> health = () -> HealthGrpc.newBlockingStub(client.channel())
                         .check(HealthCheckRequest.getDefaultInstance())
                         .getStatus();
@@ -140,26 +139,26 @@ class StallTest {
 
                 assertThatThrownBy(watch::next).hasMessageContaining("etcdserver: no leader");
                 assertThatThrownBy(() -> watchWithLeader(client).next()).hasMessageContaining("etcdserver: no leader");
-                server.await("failing health", Group.LIMIT, () -> health.get() == ServingStatus.NOT_SERVING);
+                server.await("failing health", LIMIT, () -> health.get() == ServingStatus.NOT_SERVING);
 
-                server.await("health", Group.LIMIT, () -> health.get() == ServingStatus.SERVING);
+                server.await("health", LIMIT, () -> health.get() == ServingStatus.SERVING);
                 Pattern changes = Pattern.compile("(?s)\"SERVING\".*\"NOT_SERVING\".*\"SERVING\"");
                 server.await(
                         "both changes in the log",
-                        Group.LIMIT,
+                        LIMIT,
                         () -> changes.matcher(server.log()).find());
                 assertThat(watchWithLeader(client).next().getCreated()).isTrue();
             }
         }
     }
 
-    private static Iterator<WatchResponse> watchWithLeader(Client client) {
+    private static Iterator<WatchResponse> watchWithLeader(StubClient client) {
         Metadata metadata = new Metadata();
         metadata.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
         return ClientCalls.blockingServerStreamingCall(
                 ClientInterceptors.intercept(client.channel(), MetadataUtils.newAttachHeadersInterceptor(metadata)),
                 WatchGrpc.getWatchMethod(),
-                CallOptions.DEFAULT.withDeadlineAfter(Group.LIMIT),
+                CallOptions.DEFAULT.withDeadlineAfter(LIMIT),
                 WatchRequest.newBuilder()
                         .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes("a")))
                         .build());
@@ -167,24 +166,24 @@ class StallTest {
 
     @Test
     void shouldRenewAtTheNewLeaderWhenTheOldOneIsFrozen() {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
-            int leader = group.awaitLeader();
-            Client follower = group.client((leader + 1) % 3);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+            int leader = cluster.awaitLeader();
+            StubClient follower = cluster.client((leader + 1) % 3);
             long lease = follower.grant(3);
             // Without the client's retries, and with its stream ended after the request, as the JSON gateway does.
             ManagedChannel channel = NettyChannelBuilder.forTarget(
-                            group.member((leader + 1) % 3).target())
+                            cluster.member((leader + 1) % 3).target())
                     .usePlaintext()
                     .build();
             Supplier<Long> renew = () -> ClientCalls.blockingUnaryCall(
                             channel,
                             LeaseGrpc.getLeaseKeepAliveMethod(),
-                            CallOptions.DEFAULT.withDeadlineAfter(Group.LIMIT),
+                            CallOptions.DEFAULT.withDeadlineAfter(LIMIT),
                             LeaseKeepAliveRequest.newBuilder().setID(lease).build())
                     .getTTL();
             try {
                 assertThat(renew.get()).isEqualTo(3);
-                group.signal(leader, "STOP");
+                cluster.signal(leader, "STOP");
                 assertThat(renew.get()).isEqualTo(3);
             } finally {
                 channel.shutdownNow();

@@ -1,8 +1,12 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -29,13 +33,13 @@ class StarvationTest {
     @Tag("long")
     @Tag("scale")
     void shouldServeOthersWhileListsAreQueued(@TempDir Path directory) throws Exception {
-        try (Group group = Group.bootstrap(
-                directory, List.of("--election-timeout=2000"), Group.ours(), Group.ours(), Group.ours())) {
-            ServerProcess leader = group.member(group.awaitLeader());
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of("--election-timeout=2000"), ours(), ours(), ours())) {
+            ServerProcess leader = cluster.member(cluster.awaitLeader());
             ManagedChannel busy = NettyChannelBuilder.forTarget(leader.target())
                     .usePlaintext()
                     .build();
-            try (Client other = new Client(leader)) {
+            try (StubClient other = StubClient.retrying(leader)) {
                 other.putMany("/many/", KEYS);
                 other.put("/holder", "v", other.grant(3));
                 AtomicInteger ended = new AtomicInteger();
@@ -61,7 +65,7 @@ class StarvationTest {
                 assertThat(leader.page("/readyz")).isEqualTo("200 ok");
                 leader.await(
                         "the end of the lease",
-                        Group.LIMIT,
+                        LIMIT,
                         () -> other.values("/holder", "").isEmpty());
                 assertThat(ended).as("lists that were answered or refused").hasValueLessThan(LISTS / 2);
             } finally {

@@ -64,7 +64,7 @@ class H2SpecTest {
         for (Transport transport : Transport.values()) {
             Path own = Files.createDirectories(directory.resolve(transport.name()));
             ServerProcess server = opened(ServerProcess.prepare(Programs.ours(), own)
-                    .withVariables(Map.of("CAIRN_JAVA_OPTS", transport.option()))
+                    .withJavaOptions(transport.option())
                     .reserve());
             int securePort = Ports.next();
             server.withFlags(

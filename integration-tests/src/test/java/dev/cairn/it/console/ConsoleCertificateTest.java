@@ -51,8 +51,7 @@ class ConsoleCertificateTest {
                     "--audit-log=log"));
             server.withFlags(flags.toArray(String[]::new)).start();
             for (String command : List.of("user add root --no-password", "auth enable")) {
-                Command.run(Command.etcdctl(server, command.split(" ")), Duration.ofMinutes(1))
-                        .success();
+                server.ctl(command.split(" ")).success();
             }
             assertThat(client.send(identity, HttpResponse.BodyHandlers.ofString())
                             .body())

@@ -1,8 +1,9 @@
 package dev.cairn.it.console;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,44 +25,43 @@ class ConsoleClusterTest {
     @Test
     void shouldNameEachFaultOnTheFirstScreen(@TempDir Path directory) throws IOException {
         try (Browser browser = new Browser(directory);
-                Group group =
-                        Group.bootstrap(directory, List.of(), Group.ours(), Group.ours(), Programs.real("etcd"))) {
-            group.member(0).kill();
-            group.member(0)
+                LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), Programs.real("etcd"))) {
+            cluster.member(0).kill();
+            cluster.member(0)
                     .withFlags(
                             "--quota-backend-bytes=500000",
                             "--console=write",
                             "--audit-log=log",
                             "--backup-dir=" + Files.createDirectory(directory.resolve("backups")))
                     .start();
-            group.makeLeader(0);
-            group.ctlUntilDone(0, "put", "/key", "value");
+            cluster.makeLeader(0);
+            cluster.ctlUntilDone(0, "put", "/key", "value");
 
-            showsAGoodDay(browser, group);
-            namesAndDisarmsAlarms(browser, group);
-            movesTheLeader(browser, group);
-            namesFrozenMembers(browser, group);
-            namesALostQuorumAtTheLogin(browser, group);
+            showsAGoodDay(browser, cluster);
+            namesAndDisarmsAlarms(browser, cluster);
+            movesTheLeader(browser, cluster);
+            namesFrozenMembers(browser, cluster);
+            namesALostQuorumAtTheLogin(browser, cluster);
             assertThat(browser.errors()).isEmpty();
         }
     }
 
-    private static String console(Group group, int member) {
-        return group.member(member).clientUrl() + "/console/";
+    private static String console(LocalCluster cluster, int member) {
+        return cluster.member(member).clientUrl() + "/console/";
     }
 
-    private static void showsAGoodDay(Browser browser, Group group) throws IOException {
-        browser.open(console(group, 0))
+    private static void showsAGoodDay(Browser browser, LocalCluster cluster) throws IOException {
+        browser.open(console(cluster, 0))
                 .sees("3 of 3 members up", "(this)", "leader", "follower", "etcd", "Cairn", "good")
                 .picture("cluster");
         assertThat(browser.clickAt("//td//a")
                         .sees("read-only")
-                        .open(console(group, 1) + "#keys?key=/key")
+                        .open(console(cluster, 1) + "#keys?key=/key")
                         .sees("Put")
                         .text())
                 .as("the author, from the first member")
                 .doesNotContain("Edit");
-        Command watcher = Command.start(Command.etcdctl(group.member(0), "watch", "/key"));
+        Command watcher = Command.start(Command.etcdctl(cluster.member(0), "watch", "/key"));
         try {
             browser.click("Clients").seesPattern("127.0.0.1:\\d+\\s+grpc-go").picture("clients");
         } finally {
@@ -72,15 +71,15 @@ class ConsoleClusterTest {
         browser.pointAt("//figure/*[name()='svg']").seesPattern("at \\d\\d:\\d\\d:\\d\\d");
     }
 
-    private static void namesAndDisarmsAlarms(Browser browser, Group group) throws IOException {
-        browser.open(console(group, 0) + "#keys").sees("no alarms");
+    private static void namesAndDisarmsAlarms(Browser browser, LocalCluster cluster) throws IOException {
+        browser.open(console(cluster, 0) + "#keys").sees("no alarms");
         // Incompressible values, so that the store stays full and the alarm does not clear by itself.
         byte[] noise = new byte[25_000];
         Random random = new Random(1);
         Command.Result put;
         do {
             random.nextBytes(noise);
-            put = Command.start(Command.etcdctl(group.member(0), "put", "/large"))
+            put = Command.start(Command.etcdctl(cluster.member(0), "put", "/large"))
                     .input(new String(noise, StandardCharsets.ISO_8859_1))
                     .await(Duration.ofMinutes(1));
         } while (put.out().contains("OK"));
@@ -89,12 +88,12 @@ class ConsoleClusterTest {
                 .sees("Raised by")
                 .picture("alarm");
         browser.click("Runbook").sees("alarm disarm").click("Close");
-        group.ctlUntilDone(0, "del", "/large");
-        browser.click("Compact").type("revision", revision(group)).type("confirmation", "compact" + Browser.ENTER);
+        cluster.ctlUntilDone(0, "del", "/large");
+        browser.click("Compact").type("revision", revision(cluster)).type("confirmation", "compact" + Browser.ENTER);
         browser.sees("no alarms");
 
         browser.evaluate("fetch('api/maintenance/alarm', {method: 'POST', body: JSON.stringify("
-                + "{action: 'ACTIVATE', alarm: 'CORRUPT', memberID: String(0x" + group.id(2)
+                + "{action: 'ACTIVATE', alarm: 'CORRUPT', memberID: String(0x" + cluster.id(2)
                 + "n)})}).then(r => r.ok)");
         browser.seesAtTop(PROMPT, "(?s)Critical.*CORRUPT")
                 .click("Disarm")
@@ -102,43 +101,44 @@ class ConsoleClusterTest {
                 .sees("Disarm CORRUPT of m2: done", "no alarms");
     }
 
-    private static String revision(Group group) {
-        return group.ctlUntilDone(0, "get", "/key", "-w", "fields").replaceFirst("(?s).*\"Revision\" : (\\d+).*", "$1");
+    private static String revision(LocalCluster cluster) {
+        return cluster.ctlUntilDone(0, "get", "/key", "-w", "fields")
+                .replaceFirst("(?s).*\"Revision\" : (\\d+).*", "$1");
     }
 
-    private static void movesTheLeader(Browser browser, Group group) throws IOException {
-        group.makeLeader(0);
+    private static void movesTheLeader(Browser browser, LocalCluster cluster) throws IOException {
+        cluster.makeLeader(0);
         browser.seesAtTop(PROMPT, "leader default")
                 .click("Move leader")
-                .clickAt("//option[contains(., '" + group.id(1) + "')]")
+                .clickAt("//option[contains(., '" + cluster.id(1) + "')]")
                 .type("confirmation", "move" + Browser.ENTER)
                 .sees("Move leader: done");
-        assertThat(group.awaitLeader()).isEqualTo(1);
-        assertThat(group.member(0).log()).contains("MoveLeader");
+        assertThat(cluster.awaitLeader()).isEqualTo(1);
+        assertThat(cluster.member(0).log()).contains("MoveLeader");
         browser.click("Events").sees("NOSPACE", "m1 leads").picture("events");
     }
 
-    private static void namesFrozenMembers(Browser browser, Group group) throws IOException {
-        browser.open(console(group, 1)).sees("3 of 3 members up");
-        group.member(0).signal("STOP");
+    private static void namesFrozenMembers(Browser browser, LocalCluster cluster) throws IOException {
+        browser.open(console(cluster, 1)).sees("3 of 3 members up");
+        cluster.member(0).signal("STOP");
         browser.seesAtTop(PROMPT, "(?s)stuck.*2 of 3 members up");
-        group.member(0).signal("CONT");
+        cluster.member(0).signal("CONT");
 
-        browser.open(console(group, 0)).sees("3 of 3 members up");
-        group.member(0).signal("STOP");
+        browser.open(console(cluster, 0)).sees("3 of 3 members up");
+        cluster.member(0).signal("STOP");
         browser.seesAtTop(PROMPT, "(?s)has not answered for \\d+ s.*Try").picture("frozen");
-        group.member(0).signal("CONT");
+        cluster.member(0).signal("CONT");
         browser.seesAtTop(PROMPT, "3 of 3 members up");
     }
 
-    private static void namesALostQuorumAtTheLogin(Browser browser, Group group) throws IOException {
-        group.member(2).kill();
+    private static void namesALostQuorumAtTheLogin(Browser browser, LocalCluster cluster) throws IOException {
+        cluster.member(2).kill();
         browser.seesAtTop(PROMPT, "(?s)down.*2 of 3 members up").seesPattern("down\\s+–\\s+no response");
 
-        group.ctlUntilDone(0, "user", "add", "root:secret");
-        group.ctlUntilDone(0, "auth", "enable");
-        group.member(1).kill();
-        browser.open(console(group, 0))
+        cluster.ctlUntilDone(0, "user", "add", "root:secret");
+        cluster.ctlUntilDone(0, "auth", "enable");
+        cluster.member(1).kill();
+        browser.open(console(cluster, 0))
                 .seesAtTop(PROMPT, "(?s)Critical.*quorum.*1 of 3 members up.*no leader")
                 .sees("Nobody can log in")
                 .type("name", "root")

@@ -87,7 +87,7 @@ class OtherSitesTest {
 
     private static ServerProcess member(String name, String... flags) {
         ServerProcess started = ServerProcess.start(Programs.ours(), directory.resolve(name), flags);
-        Command.run(Command.etcdctl(started, "put", "key", "private"), LIMIT).success();
+        started.ctl("put", "key", "private").success();
         Http.request(started, "PUT", started.clientUrl() + "/v2/keys/key?value=private", "");
         return started;
     }
@@ -130,8 +130,7 @@ class OtherSitesTest {
         assertThat(opensSocket(url)).isFalse();
         fetch(url + "/v3/kv/deleterange", DELETE_ALL);
         fetch(url + "/v2/keys/queue", "{method: 'POST', mode: 'no-cors', body: new URLSearchParams('value=planted')}");
-        assertThat(Command.run(Command.etcdctl(server, "get", "--from-key", "/"), LIMIT)
-                        .success())
+        assertThat(server.ctl("get", "--from-key", "/").success())
                 .contains("key\nprivate")
                 .doesNotContain("planted");
     }

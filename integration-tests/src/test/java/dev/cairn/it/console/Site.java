@@ -2,7 +2,6 @@ package dev.cairn.it.console;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.KeyRange;
@@ -21,7 +20,6 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -115,9 +113,7 @@ final class Site implements AutoCloseable {
     }
 
     String ctl(String arguments) {
-        return Command.run(
-                        Command.etcdctl(server, (arguments + (secured ? " --user=root:secret" : "")).split(" ")),
-                        Duration.ofMinutes(1))
+        return server.ctl((arguments + (secured ? " --user=root:secret" : "")).split(" "))
                 .success();
     }
 

@@ -8,7 +8,7 @@ import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.it.backup.Backups;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -28,7 +28,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -50,7 +49,6 @@ class BackupCrashTest {
     private static final int WRITERS = 6;
     private static final int SAMPLES_A_ROUND = 3;
     private static final long BUMP = 1_000_000_000;
-    private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
@@ -201,34 +199,34 @@ class BackupCrashTest {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         TreeMap<Long, Map<String, KeyValue>> seen = new TreeMap<>();
         Path ours = Programs.ours();
-        try (Group group = Group.bootstrap(
+        try (LocalCluster cluster = LocalCluster.bootstrap(
                 directory,
                 List.of("--backup-dir=" + backups, "--backup-interval=1h", "--backup-archive"),
                 ours,
                 ours,
                 ours)) {
-            int first = group.awaitLeader();
-            new Backups(backups).awaitReached(new Target.AtRevision(1), group.member(first));
+            int first = cluster.awaitLeader();
+            new Backups(backups).awaitReached(new Target.AtRevision(1), cluster.member(first));
             for (int round = 0; round < ROUNDS; round++) {
-                int leader = group.awaitLeader();
+                int leader = cluster.awaitLeader();
                 int other = (leader + 1 + random.nextInt(2)) % 3;
                 for (int i = 0; i < 10 + random.nextInt(20); i++) {
-                    group.ctlUntilDone(other, "put", "key-" + random.nextInt(9), round + "/" + i);
+                    cluster.ctlUntilDone(other, "put", "key-" + random.nextInt(9), round + "/" + i);
                 }
-                long revision = currentRevision(group.member(other));
-                seen.put(revision, read(group.member(other), revision));
+                long revision = currentRevision(cluster.member(other));
+                seen.put(revision, read(cluster.member(other), revision));
                 if (round % 2 == 1) {
-                    group.makeLeader(other);
+                    cluster.makeLeader(other);
                 } else {
-                    group.member(leader).kill();
-                    group.ctlUntilDone(other, "put", "without", "m" + leader);
-                    group.start(leader);
+                    cluster.member(leader).kill();
+                    cluster.ctlUntilDone(other, "put", "without", "m" + leader);
+                    cluster.start(leader);
                 }
             }
-            int last = group.awaitLeader();
-            long newest = currentRevision(group.member(last));
-            seen.put(newest, read(group.member(last), newest));
-            new Backups(backups).awaitReached(new Target.AtRevision(newest), group.member(last));
+            int last = cluster.awaitLeader();
+            long newest = currentRevision(cluster.member(last));
+            seen.put(newest, read(cluster.member(last), newest));
+            new Backups(backups).awaitReached(new Target.AtRevision(newest), cluster.member(last));
         }
         // Despite the changes of leader, there was only one backup in this hour, and only one archive line.
         assertThat(new Backups(backups).fulls()).as(Seed.replay(seed)).hasSize(1);
@@ -257,8 +255,7 @@ class BackupCrashTest {
             assertThat(currentRevision(server)).isGreaterThan(revision + BUMP);
             assertThat(read(server, 0)).isEqualTo(expected);
             // A client that has seen later revisions than the restored one is notified that it has to start again.
-            assertThat(Command.run(Command.etcdctl(server, "get", "any", "--rev=" + (revision + 5)), LIMIT)
-                            .err())
+            assertThat(server.ctl("get", "any", "--rev=" + (revision + 5)).err())
                     .contains("required revision has been compacted");
         }
     }

@@ -1,10 +1,11 @@
 package dev.cairn.it.crash;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -52,12 +53,12 @@ class GroupFailPointsTest {
         random = new Random(seed);
     }
 
-    private Group bootstrap() {
-        return Group.bootstrapWithFailPoints(directory, FLAGS, Group.ours(), Group.ours(), Group.ours());
+    private LocalCluster bootstrap() {
+        return LocalCluster.bootstrap(directory, FLAGS, ServerProcess::withFailPoints, ours(), ours(), ours());
     }
 
-    private void write(Group group, int to, String round, int count) throws InterruptedException {
-        try (Writers writers = new Writers(ledger, group.member(to).target(), round, WRITERS, random)) {
+    private void write(LocalCluster cluster, int to, String round, int count) throws InterruptedException {
+        try (Writers writers = new Writers(ledger, cluster.member(to).target(), round, WRITERS, random)) {
             assertThat(writers.awaitAcknowledged(ledger.acknowledged() + count))
                     .as("%s: writes of %s", replay(), round)
                     .isTrue();
@@ -65,16 +66,16 @@ class GroupFailPointsTest {
     }
 
     /** Sets the fail point on a running member, which reaches it while it serves the cluster. */
-    private void dieAt(Group group, int member, FailPoint point, int writeTo, String round)
+    private void dieAt(LocalCluster cluster, int member, FailPoint point, int writeTo, String round)
             throws InterruptedException {
-        try (Writers writers = new Writers(ledger, group.member(writeTo).target(), round, WRITERS, random)) {
+        try (Writers writers = new Writers(ledger, cluster.member(writeTo).target(), round, WRITERS, random)) {
             assertThat(writers.awaitAcknowledged(ledger.acknowledged() + WRITES))
                     .as("%s: writes of %s", replay(), round)
                     .isTrue();
-            FailPointControl.set(group.member(member), point.etcdName(), "panic");
-            shouldHaveDiedAt(group.member(member), point);
+            FailPointControl.set(cluster.member(member), point.etcdName(), "panic");
+            shouldHaveDiedAt(cluster.member(member), point);
         }
-        EtcdLog.read(group.member(member).dataDirectory());
+        EtcdLog.read(cluster.member(member).dataDirectory());
     }
 
     private void shouldHaveDiedAt(ServerProcess server, FailPoint point) {
@@ -84,19 +85,19 @@ class GroupFailPointsTest {
         assertThat(server.logTail()).contains("panic: failpoint panic: " + point.etcdName());
     }
 
-    private void check(Group group) {
-        group.awaitLeader();
+    private void check(LocalCluster cluster) {
+        cluster.awaitLeader();
         for (int member = 0; member < 3; member++) {
-            new Chronicle().check(group.member(member), ledger);
+            new Chronicle().check(cluster.member(member), ledger);
         }
-        group.awaitEqualStores();
+        cluster.awaitEqualStores();
     }
 
     @Test
     @Tag("long")
     @Tag("crashes")
     void shouldLoseNothingWhereverAFollowerDies() throws InterruptedException {
-        try (Group group = bootstrap()) {
+        try (LocalCluster cluster = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (FailPoint point : List.of(
                         FailPoint.RAFT_BEFORE_FOLLOWER_SEND,
@@ -104,45 +105,45 @@ class GroupFailPointsTest {
                         FailPoint.RAFT_AFTER_SAVE,
                         FailPoint.BEFORE_APPLY_ONE_ENTRY_NORMAL,
                         FailPoint.RAFT_DROP_HEARTBEAT)) {
-                    int leader = group.awaitLeader();
+                    int leader = cluster.awaitLeader();
                     int victim = (leader + 1) % 3;
-                    dieAt(group, victim, point, leader, round + "/" + point.etcdName());
-                    group.start(victim);
+                    dieAt(cluster, victim, point, leader, round + "/" + point.etcdName());
+                    cluster.start(victim);
                 }
             }
-            check(group);
+            check(cluster);
         }
     }
 
     @Test
     void shouldLoseNothingWhereverTheLeaderDies() throws InterruptedException {
-        try (Group group = bootstrap()) {
+        try (LocalCluster cluster = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (FailPoint point : List.of(
                         FailPoint.RAFT_BEFORE_LEADER_SEND, FailPoint.RAFT_BEFORE_SAVE, FailPoint.WAL_BEFORE_SYNC)) {
-                    int leader = group.awaitLeader();
-                    dieAt(group, leader, point, (leader + 1) % 3, round + "/" + point.etcdName());
-                    group.start(leader);
+                    int leader = cluster.awaitLeader();
+                    dieAt(cluster, leader, point, (leader + 1) % 3, round + "/" + point.etcdName());
+                    cluster.start(leader);
                 }
                 for (FailPoint point : List.of(
                         FailPoint.BEFORE_SERVE_HTTP_LEASE_RENEW,
                         FailPoint.BEFORE_LOOKUP_WHEN_FORWARD_LEASE_TIME_TO_LIVE)) {
-                    int leader = group.awaitLeader();
+                    int leader = cluster.awaitLeader();
                     int asked = (leader + 1) % 3;
-                    String lease =
-                            group.ctlUntilDone(asked, "lease", "grant", "3600").split(" ")[1];
-                    FailPointControl.set(group.member(leader), point.etcdName(), "panic");
+                    String lease = cluster.ctlUntilDone(asked, "lease", "grant", "3600")
+                            .split(" ")[1];
+                    FailPointControl.set(cluster.member(leader), point.etcdName(), "panic");
                     // The member forwards the request to the leader, which crashes, and then to the next leader.
                     String answer = point == FailPoint.BEFORE_SERVE_HTTP_LEASE_RENEW
-                            ? group.ctlUntilDone(asked, "lease", "keep-alive", "--once", lease)
-                            : group.ctlUntilDone(asked, "lease", "timetolive", lease);
-                    shouldHaveDiedAt(group.member(leader), point);
+                            ? cluster.ctlUntilDone(asked, "lease", "keep-alive", "--once", lease)
+                            : cluster.ctlUntilDone(asked, "lease", "timetolive", lease);
+                    shouldHaveDiedAt(cluster.member(leader), point);
                     assertThat(answer).contains(lease).contains("3600");
-                    EtcdLog.read(group.member(leader).dataDirectory());
-                    group.start(leader);
+                    EtcdLog.read(cluster.member(leader).dataDirectory());
+                    cluster.start(leader);
                 }
             }
-            check(group);
+            check(cluster);
         }
     }
 
@@ -155,7 +156,7 @@ class GroupFailPointsTest {
     @Tag("crashes")
     void shouldTakeASnapshotWhereverItDiesOverIt() throws InterruptedException {
         int turn = 0;
-        try (Group group = bootstrap()) {
+        try (LocalCluster cluster = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (List<FailPoint> points : List.of(
                         List.of(
@@ -173,10 +174,10 @@ class GroupFailPointsTest {
                     int leader = turn % 3;
                     int victim = (turn + 2) % 3;
                     turn++;
-                    group.makeLeader(leader);
-                    ServerProcess member = group.member(victim);
+                    cluster.makeLeader(leader);
+                    ServerProcess member = cluster.member(victim);
                     member.kill();
-                    write(group, leader, round + "/" + points.get(0).etcdName(), MISSED);
+                    write(cluster, leader, round + "/" + points.get(0).etcdName(), MISSED);
                     for (FailPoint point : points) {
                         member.startWith(point.etcdName() + "=panic");
                         // The member may be ready before the snapshot arrives.
@@ -185,30 +186,30 @@ class GroupFailPointsTest {
                         EtcdLog.read(member.dataDirectory());
                     }
                     member.startWith("");
-                    group.start(victim);
+                    cluster.start(victim);
                 }
             }
-            check(group);
+            check(cluster);
         }
     }
 
     @Test
     void shouldRefuseASnapshotWhoseDirectoryCannotBeSynced() throws InterruptedException {
         String point = FailPoint.SNAP_DB_DIR_SYNC_ERROR.etcdName();
-        try (Group group = bootstrap()) {
-            group.makeLeader(0);
-            group.member(2).kill();
-            write(group, 0, point, MISSED);
-            group.ctlUntilDone(0, "put", "key", "missed");
-            group.member(2).startWith(point + "=2*return(\"planted failure\")");
-            group.start(2);
+        try (LocalCluster cluster = bootstrap()) {
+            cluster.makeLeader(0);
+            cluster.member(2).kill();
+            write(cluster, 0, point, MISSED);
+            cluster.ctlUntilDone(0, "put", "key", "missed");
+            cluster.member(2).startWith(point + "=2*return(\"planted failure\")");
+            cluster.start(2);
             await("the missed write at m2")
                     .atMost(LIMIT)
-                    .until(() -> ownValue(group).equals("missed"));
-            assertThat(group.member(2).log().lines().filter(line -> line.contains("planted failure")))
+                    .until(() -> ownValue(cluster).equals("missed"));
+            assertThat(cluster.member(2).log().lines().filter(line -> line.contains("planted failure")))
                     .as("refused snapshots")
                     .hasSize(2);
-            group.awaitEqualStores();
+            cluster.awaitEqualStores();
         }
     }
 
@@ -216,27 +217,27 @@ class GroupFailPointsTest {
     @Tag("long")
     @Tag("faults")
     void shouldHearNothingWhileItDropsWhatComes() {
-        try (Group group = bootstrap()) {
-            group.makeLeader(0);
-            group.ctlUntilDone(0, "put", "key", "before");
-            await("the write at m2").atMost(LIMIT).until(() -> ownValue(group).equals("before"));
-            FailPointControl.set(group.member(2), FailPoint.RAFT_DROP_HEARTBEAT.etcdName(), "return");
+        try (LocalCluster cluster = bootstrap()) {
+            cluster.makeLeader(0);
+            cluster.ctlUntilDone(0, "put", "key", "before");
+            await("the write at m2").atMost(LIMIT).until(() -> ownValue(cluster).equals("before"));
+            FailPointControl.set(cluster.member(2), FailPoint.RAFT_DROP_HEARTBEAT.etcdName(), "return");
             await("m2 to miss its leader")
                     .atMost(LIMIT)
-                    .until(() -> group.member(2).logTail().contains("pre-candidate"));
-            group.ctlUntilDone(1, "put", "key", "meanwhile");
-            assertThat(ownValue(group)).isEqualTo("before");
-            FailPointControl.switchOff(group.member(2), FailPoint.RAFT_DROP_HEARTBEAT.etcdName());
+                    .until(() -> cluster.member(2).logTail().contains("pre-candidate"));
+            cluster.ctlUntilDone(1, "put", "key", "meanwhile");
+            assertThat(ownValue(cluster)).isEqualTo("before");
+            FailPointControl.switchOff(cluster.member(2), FailPoint.RAFT_DROP_HEARTBEAT.etcdName());
             await("the missed write at m2")
                     .atMost(LIMIT)
-                    .until(() -> ownValue(group).equals("meanwhile"));
-            group.awaitEqualStores();
+                    .until(() -> ownValue(cluster).equals("meanwhile"));
+            cluster.awaitEqualStores();
         }
     }
 
     /** The value in the third member's own store, whether or not it is connected. */
-    private static String ownValue(Group group) {
-        return group.ctl(2, "get", "--consistency=s", "--print-value-only", "key")
+    private static String ownValue(LocalCluster cluster) {
+        return cluster.ctl(2, "get", "--consistency=s", "--print-value-only", "key")
                 .out()
                 .strip();
     }

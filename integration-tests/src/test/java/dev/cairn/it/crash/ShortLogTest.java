@@ -2,7 +2,6 @@ package dev.cairn.it.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -47,6 +46,6 @@ class ShortLogTest {
     }
 
     private static void put(ServerProcess server) {
-        Command.run(Command.etcdctl(server, "put", "key", "value"), LIMIT).success();
+        server.ctl("put", "key", "value").success();
     }
 }

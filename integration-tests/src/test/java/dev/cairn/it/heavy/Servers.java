@@ -1,7 +1,7 @@
 package dev.cairn.it.heavy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.proxy.ProxyProcess;
@@ -31,7 +31,7 @@ final class Servers implements Closeable {
     private final Load load;
     private final Path directory;
     private final Map<String, String> variables;
-    private final Group group;
+    private final LocalCluster cluster;
     private final List<Integer> tlsPorts = new ArrayList<>();
     private final List<ServerProcess> members = new ArrayList<>();
     private final Map<Load.Route, ProxyProcess> proxies = new HashMap<>();
@@ -46,7 +46,7 @@ final class Servers implements Closeable {
                 "-XX:MaxRAM=" + load.memoryMib() + "m " + load.cores().javaOption(),
                 "GOMAXPROCS",
                 Integer.toString(load.cores().count()));
-        group = Group.bootstrap(directory, List.of());
+        cluster = LocalCluster.empty(directory);
     }
 
     /** Starts the members. If the load has one that catches up, it is stopped again. */
@@ -57,20 +57,20 @@ final class Servers implements Closeable {
         // A proxy refuses to present a certificate with a common name.
         Authority.write(authority.nameless(), file("client.crt"), file("client.key"));
         int[] all = IntStream.range(0, load.catchesUp() ? 3 : 1)
-                .map(i -> group.prepare(program))
+                .map(i -> cluster.prepare(program))
                 .toArray();
         IntStream.of(all).forEach(this::configure);
-        group.start(all);
+        cluster.start(all);
         follow(LEADER);
         if (load.catchesUp()) {
             follow(FOLLOWER);
-            group.makeLeader(LEADER);
-            group.member(ABSENT).kill();
+            cluster.makeLeader(LEADER);
+            cluster.member(ABSENT).kill();
         }
     }
 
     private void configure(int number) {
-        ServerProcess member = group.member(number);
+        ServerProcess member = cluster.member(number);
         tlsPorts.add(Ports.next());
         List<String> flags = new ArrayList<>(listenerTls());
         flags.add("--listen-client-urls=" + member.clientUrl() + ",https://127.0.0.1:" + tlsPorts.get(number));
@@ -81,17 +81,17 @@ final class Servers implements Closeable {
             // If a TLS port of etcd also serves HTTP, long responses starve the renewals on the same connection.
             flags.add("--listen-client-http-urls=http://127.0.0.1:" + Ports.next());
         }
-        member.withVariables(variables).withFlags(group.flags(number, "new", flags.toArray(String[]::new)));
+        member.withVariables(variables).withFlags(cluster.flags(number, "new", flags.toArray(String[]::new)));
     }
 
     private void follow(int number) {
-        members.add(group.member(number));
-        memory.follow(memberName(number), group.member(number).pid());
+        members.add(cluster.member(number));
+        memory.follow(memberName(number), cluster.member(number).pid());
     }
 
     /** Starts the absent member, and waits until it is ready. */
     void startAbsentMember(Duration limit) {
-        ServerProcess member = group.member(ABSENT);
+        ServerProcess member = cluster.member(ABSENT);
         long formerPid = member.pid();
         Thread starting = member.startInBackground(limit);
         // A member catches up before it is ready, so the samples must begin earlier.
@@ -109,7 +109,7 @@ final class Servers implements Closeable {
 
     private int memberPort(Load.Route route) {
         int number = route.toFollower() ? FOLLOWER : LEADER;
-        return route.tls() ? tlsPorts.get(number) : group.member(number).clientPort();
+        return route.tls() ? tlsPorts.get(number) : cluster.member(number).clientPort();
     }
 
     private ProxyProcess startProxy(Load.Route route) {
@@ -138,7 +138,7 @@ final class Servers implements Closeable {
     }
 
     ServerProcess leader() {
-        return group.member(LEADER);
+        return cluster.member(LEADER);
     }
 
     /** The names under which {@link #peaksMib} has the processes that receive the calls of a route. */
@@ -180,11 +180,11 @@ final class Servers implements Closeable {
     /** Waits until each member accepts a write that is not small and serves a read, and all have the same data. */
     void checkServing() {
         for (int number = 0; number < members.size(); number++) {
-            group.ctlUntilDone(number, "put", "/afterwards", "v".repeat(100_000));
-            group.ctlUntilDone(number, "get", "/afterwards");
+            cluster.ctlUntilDone(number, "put", "/afterwards", "v".repeat(100_000));
+            cluster.ctlUntilDone(number, "get", "/afterwards");
         }
         if (load.catchesUp()) {
-            group.awaitEqualStores();
+            cluster.awaitEqualStores();
         }
     }
 
@@ -192,6 +192,6 @@ final class Servers implements Closeable {
     public void close() {
         memory.close();
         proxies.values().forEach(ProxyProcess::close);
-        group.close();
+        cluster.close();
     }
 }

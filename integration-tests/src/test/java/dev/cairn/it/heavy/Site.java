@@ -2,9 +2,9 @@ package dev.cairn.it.heavy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.heavy.Case.Ending;
 import dev.cairn.it.heavy.Case.Stage;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Http;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -54,7 +54,7 @@ final class Site implements AutoCloseable {
     private static final String FIRST_CALLS = "v2/set|.*/Status|.*Watch/Watch|.*/LeaseKeepAlive";
 
     private final Path directory;
-    private final Group group;
+    private final LocalCluster cluster;
     private final ManagedChannel channel;
     private final StoredKeys keys;
     private final List<Integer> tlsPorts = List.of(Ports.next(), Ports.next());
@@ -64,9 +64,9 @@ final class Site implements AutoCloseable {
 
     Site(Path directory) {
         this.directory = directory;
-        group = Group.bootstrap(directory, List.of());
-        MEMBERS.forEach(number -> group.prepare(Programs.ours()));
-        channel = NettyChannelBuilder.forTarget(group.member(LEADER).target())
+        cluster = LocalCluster.empty(directory);
+        MEMBERS.forEach(number -> cluster.prepare(Programs.ours()));
+        channel = NettyChannelBuilder.forTarget(cluster.member(LEADER).target())
                 .usePlaintext()
                 .build();
         keys = new StoredKeys(channel, LIMIT);
@@ -75,16 +75,16 @@ final class Site implements AutoCloseable {
     /** Starts the processes, stores the data, and records the idle state. */
     void start(List<Rpc> table) {
         for (int number : MEMBERS) {
-            ServerProcess member = group.member(number);
+            ServerProcess member = cluster.member(number);
             List<String> flags = new ArrayList<>(FLAGS);
             flags.add("--listen-client-urls=" + member.clientUrl() + ",https://127.0.0.1:" + tlsPorts.get(number));
-            member.withVariables(VARIABLES).withFlags(group.flags(number, "new", flags.toArray(String[]::new)));
+            member.withVariables(VARIABLES).withFlags(cluster.flags(number, "new", flags.toArray(String[]::new)));
         }
-        group.start(LEADER, FOLLOWER);
-        group.makeLeader(LEADER);
+        cluster.start(LEADER, FOLLOWER);
+        cluster.makeLeader(LEADER);
         keys.restore();
         for (int number : MEMBERS) {
-            ServerProcess member = group.member(number);
+            ServerProcess member = cluster.member(number);
             String[] flags = {"--endpoints=" + member.target(), "--advertise-client-url=", "--enable-pprof"};
             proxies.add(ProxyProcess.start(Programs.ours(), "grpc-proxy", directory, Ports.next(), VARIABLES, flags));
             table.stream().filter(rpc -> rpc.name().matches(FIRST_CALLS)).forEach(rpc -> callPolitely(number, rpc));
@@ -93,7 +93,7 @@ final class Site implements AutoCloseable {
                     "proxy" + number, path -> Http.request(member, "GET", url + path, ""), "/proxy/metrics"));
         }
         for (int number : MEMBERS) {
-            ofMembers.add(new MemoryCheck("m" + number, group.member(number)::page, "/metrics"));
+            ofMembers.add(new MemoryCheck("m" + number, cluster.member(number)::page, "/metrics"));
         }
     }
 
@@ -112,7 +112,7 @@ final class Site implements AutoCloseable {
         if (api == Api.GRPC_PROXY) {
             return proxies.get(number).port();
         }
-        return api.usesTls() ? tlsPorts.get(number) : group.member(number).clientPort();
+        return api.usesTls() ? tlsPorts.get(number) : cluster.member(number).clientPort();
     }
 
     /** Plays a round and returns its figures. After a failure, the site is of no further use. */
@@ -127,10 +127,10 @@ final class Site implements AutoCloseable {
 
     private String playAndMeasure(Round round, Random random) {
         int number = round.atLeader() ? LEADER : FOLLOWER;
-        ServerProcess other = group.member(round.atLeader() ? FOLLOWER : LEADER);
+        ServerProcess other = cluster.member(round.atLeader() ? FOLLOWER : LEADER);
         boolean proxied = round.rpc().api() == Api.GRPC_PROXY;
         StringJoiner figures = new StringJoiner("; ");
-        group.makeLeader(LEADER);
+        cluster.makeLeader(LEADER);
         keys.restore();
         keys.overwriteAndCompact(random.nextInt(StoredKeys.LONG_VALUES));
         putV2Values(round);
@@ -176,11 +176,11 @@ final class Site implements AutoCloseable {
     private void putV2Values(Round round) {
         for (int i = 0; round.rpc().service().equals("v2") && i < StoredKeys.LONG_VALUES; i++) {
             Connection connection =
-                    new Connection(Api.V2_HTTP1, group.member(LEADER).clientPort(), 0);
+                    new Connection(Api.V2_HTTP1, cluster.member(LEADER).clientPort(), 0);
             var put = new Rpc.Request("PUT", StoredKeys.V2_DIRECTORY + "/" + i, Arguments.LONG_FORM, false);
             Exchange exchange = new Exchange(connection, Api.V2_HTTP1, put, Stage.AFTER_REQUEST, null);
             exchange.complete();
-            group.member(LEADER).await("a v2 write", LIMIT, exchange::hasEnded);
+            cluster.member(LEADER).await("a v2 write", LIMIT, exchange::hasEnded);
             connection.close();
             assertThat(exchange.status()).as("status of a v2 write").startsWith("20");
         }
@@ -200,8 +200,8 @@ final class Site implements AutoCloseable {
         for (int number : MEMBERS) {
             checkProcess(
                     "m" + number,
-                    group.member(number).isRunning(),
-                    group.member(number).log());
+                    cluster.member(number).isRunning(),
+                    cluster.member(number).log());
             checkProcess(
                     "proxy" + number,
                     proxies.get(number).handle().isAlive(),
@@ -220,6 +220,6 @@ final class Site implements AutoCloseable {
     public void close() {
         channel.shutdownNow();
         proxies.forEach(ProxyProcess::close);
-        group.close();
+        cluster.close();
     }
 }

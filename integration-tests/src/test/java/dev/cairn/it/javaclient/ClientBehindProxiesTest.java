@@ -1,5 +1,6 @@
 package dev.cairn.it.javaclient;
 
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -8,7 +9,6 @@ import dev.cairn.client.EtcdClient;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
@@ -86,7 +86,7 @@ class ClientBehindProxiesTest {
     void shouldWatchLockAndWriteBeyondTheLimitsOfAConnection(Path program) throws Exception {
         assumeTrue(Files.isExecutable(program), program + " is not installed");
         String address = "127.0.0.1:" + Ports.next();
-        try (ServerProcess server = ServerProcess.start(Group.real(), directory)) {
+        try (ServerProcess server = ServerProcess.start(real(), directory)) {
             Command proxy = startProxy(program, address, server.target());
             try (EtcdClient client = EtcdClient.builder()
                     .endpoints(address)

@@ -1,5 +1,6 @@
 package dev.cairn.it.javaclient;
 
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,9 +11,7 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyRange;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.parallel.MostlyWaits;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,16 +39,15 @@ class ClientCredentialsTest {
     @Test
     @MostlyWaits
     void shouldComeBackWhenItsLoginWorks(@TempDir Path directory) throws Exception {
-        try (ServerProcess server = ServerProcess.start(Group.real(), directory, "--bcrypt-cost=4");
+        try (ServerProcess server = ServerProcess.start(real(), directory, "--bcrypt-cost=4");
                 FaultyRelay relay = new FaultyRelay(server.clientPort());
                 EtcdClient root = EtcdClient.builder()
                         .endpoints(server.clientUrl())
                         .user("root", "secret")
                         .timeout(LIMIT)
                         .connect()) {
-            Consumer<String> etcdctl =
-                    line -> Command.run(Command.etcdctl(server, ("--user=root:secret " + line).split(" ")), LIMIT)
-                            .success();
+            Consumer<String> etcdctl = line ->
+                    server.ctl(("--user=root:secret " + line).split(" ")).success();
             Stream.of("user add root:secret", "user grant-role root root", "auth enable")
                     .forEach(etcdctl);
             try (EtcdClient client = EtcdClient.builder()

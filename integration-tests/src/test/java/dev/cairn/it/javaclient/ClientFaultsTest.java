@@ -1,5 +1,7 @@
 package dev.cairn.it.javaclient;
 
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,9 +16,8 @@ import dev.cairn.client.Lease;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.MostlyWaits;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
@@ -52,7 +53,7 @@ class ClientFaultsTest {
     Path directory;
 
     ClientFaultsTest(String server) {
-        program = server.equals("etcd") ? Group.real() : Group.ours();
+        program = server.equals("etcd") ? real() : ours();
     }
 
     private <T extends AutoCloseable> T own(T resource) {
@@ -75,8 +76,8 @@ class ClientFaultsTest {
         return own(EtcdClient.connect(endpoints)).withTimeout(LIMIT);
     }
 
-    private static List<ServerProcess> membersOf(Group group) {
-        return IntStream.range(0, 3).mapToObj(group::member).toList();
+    private static List<ServerProcess> membersOf(LocalCluster cluster) {
+        return IntStream.range(0, 3).mapToObj(cluster::member).toList();
     }
 
     @Test
@@ -162,8 +163,7 @@ class ClientFaultsTest {
 
     private void followAnotherClusterId(FaultyRelay relay, ServerProcess former, EtcdClient client, KeyCache cache)
             throws Exception {
-        String status = Command.run(Command.etcdctl(former, "endpoint", "status", "-w", "json"), LIMIT)
-                .success();
+        String status = former.ctl("endpoint", "status", "-w", "json").success();
         long id = Long.parseUnsignedLong(status.replaceAll("(?s).*\"cluster_id\":(\\d+).*", "$1"));
         EtcdClient pinned = own(EtcdClient.builder()
                 .endpoints(relay.url())
@@ -232,16 +232,16 @@ class ClientFaultsTest {
     @Test
     @MostlyWaits
     void shouldOutlastFaultsOfItsMembers() throws Exception {
-        Group group = own(Group.bootstrap(directory, List.of(), program, program, program));
-        leaveAFrozenMember(group);
-        loseTheQuorum(group);
-        keepTheHistory(group);
+        LocalCluster cluster = own(LocalCluster.bootstrap(directory, program, program, program));
+        leaveAFrozenMember(cluster);
+        loseTheQuorum(cluster);
+        keepTheHistory(cluster);
     }
 
     /** Each client knows only the follower at first, and learns of the others from it. */
-    private void leaveAFrozenMember(Group group) throws Exception {
-        int leader = group.awaitLeader();
-        ServerProcess follower = group.member((leader + 1) % 3);
+    private void leaveAFrozenMember(LocalCluster cluster) throws Exception {
+        int leader = cluster.awaitLeader();
+        ServerProcess follower = cluster.member((leader + 1) % 3);
         EtcdClient client = own(EtcdClient.builder()
                 .endpoints(follower.clientUrl())
                 .followMembers(true)
@@ -255,7 +255,7 @@ class ClientFaultsTest {
 
         follower.signal("STOP");
         try {
-            EtcdClient other = connect(group.member(leader).clientUrl());
+            EtcdClient other = connect(cluster.member(leader).clientUrl());
             other.put("/frozen", "", Duration.ofSeconds(6));
             assertThat(client.get("/frozen")).isPresent();
             assertThat(watch.poll(Duration.ofSeconds(10))).isPresent();
@@ -269,10 +269,10 @@ class ClientFaultsTest {
     }
 
     /** etcd's leader goes on renewing for up to two election timeouts, which the client must not count. */
-    private void loseTheQuorum(Group group) throws Exception {
-        ServerProcess leader = group.member(group.awaitLeader());
+    private void loseTheQuorum(LocalCluster cluster) throws Exception {
+        ServerProcess leader = cluster.member(cluster.awaitLeader());
         List<ServerProcess> followers =
-                membersOf(group).stream().filter(member -> member != leader).toList();
+                membersOf(cluster).stream().filter(member -> member != leader).toList();
         EtcdClient client = connect(leader.clientUrl()).withSessionTtl(Duration.ofSeconds(2));
         Watch<List<Event>> watch = client.watch(KeyRange.key("/quorum"));
         Lock lock = client.lock("/quorum-lock");
@@ -290,19 +290,19 @@ class ClientFaultsTest {
         } finally {
             followers.forEach(member -> member.signal("CONT"));
         }
-        group.ctlUntilDone(0, "put", "/quorum", "back");
+        cluster.ctlUntilDone(0, "put", "/quorum", "back");
         assertThat(watch.take().get(0).current().orElseThrow().value()).isEqualTo("back");
     }
 
-    private void keepTheHistory(Group group) throws Exception {
+    private void keepTheHistory(LocalCluster cluster) throws Exception {
         List<FaultyRelay> relays = new ArrayList<>();
-        for (ServerProcess member : membersOf(group)) {
+        for (ServerProcess member : membersOf(cluster)) {
             relays.add(own(new FaultyRelay(member.clientPort())));
         }
         EtcdClient client = connect(relays.stream().map(FaultyRelay::url).toArray(String[]::new))
                 .withTimeout(Duration.ofSeconds(2))
                 .withSessionTtl(Duration.ofSeconds(2));
-        String direct = group.member(group.awaitLeader()).clientUrl();
+        String direct = cluster.member(cluster.awaitLeader()).clientUrl();
         long seed = Seed.choose();
         Random random = new Random(seed);
         ClientHistory history = new ClientHistory(client, connect(direct), direct);

@@ -1,5 +1,6 @@
 package dev.cairn.it.javaclient;
 
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,7 +12,6 @@ import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.Watch;
 import dev.cairn.client.WatchOption;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class ClientLoadTest {
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        server = ServerProcess.start(Group.real(), directory, "--max-txn-ops=1000");
+        server = ServerProcess.start(real(), directory, "--max-txn-ops=1000");
         client = EtcdClient.builder()
                 .endpoints(server.clientUrl())
                 .timeout(LIMIT)

@@ -1,8 +1,9 @@
 package dev.cairn.it.javaclient;
 
+import static dev.cairn.it.process.Programs.real;
+
 import dev.cairn.backup.archive.Target;
 import dev.cairn.client.EtcdClient;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
@@ -13,10 +14,10 @@ import java.util.List;
 class ClientOfProxyTest extends ClientSuite {
     @Override
     Target start(Path directory) {
-        ServerProcess server = ServerProcess.start(Group.real(), directory);
+        ServerProcess server = ServerProcess.start(real(), directory);
         String address = "127.0.0.1:" + Ports.next();
         Command proxy = Command.start(List.of(
-                Group.real().toString(),
+                real().toString(),
                 "grpc-proxy",
                 "start",
                 "--endpoints=" + server.target(),

@@ -1,5 +1,7 @@
 package dev.cairn.it.javaclient;
 
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,9 +17,7 @@ import dev.cairn.client.Op;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.Watch;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.parallel.MostlyWaits;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
@@ -48,7 +48,7 @@ class ClientSettingsTest {
     Path directory;
 
     static Stream<Path> servers() {
-        return Stream.of(Group.ours(), Group.real());
+        return Stream.of(ours(), real());
     }
 
     private static void assertExplains(EtcdClientBuilder builder, String... parts) {
@@ -146,8 +146,7 @@ class ClientSettingsTest {
     @MethodSource("servers")
     void shouldLogInAgainAndStayBelowItsPrefix(Path program) throws Exception {
         try (ServerProcess server = ServerProcess.start(program, directory, "--bcrypt-cost=4")) {
-            Consumer<String> etcdctl = line ->
-                    Command.run(Command.etcdctl(server, line.split(" ")), LIMIT).success();
+            Consumer<String> etcdctl = line -> server.ctl(line.split(" ")).success();
             Stream.of(
                             "user add root:secret",
                             "user grant-role root root",

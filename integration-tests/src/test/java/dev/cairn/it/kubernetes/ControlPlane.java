@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
@@ -20,12 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 import org.awaitility.core.ConditionTimeoutException;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.jspecify.annotations.Nullable;
-import org.opentest4j.TestAbortedException;
 
 /**
  * A kube-apiserver and the cluster that stores its objects, with mutual TLS on all connections. All processes run in a
@@ -43,12 +42,17 @@ public final class ControlPlane implements AutoCloseable {
 
     private final Path directory;
     private final LoopbackNamespace namespace;
-    private final List<ServerProcess> members = new ArrayList<>();
+    private final LocalCluster cluster;
     private @Nullable Process apiServer;
 
-    private ControlPlane(Path directory, LoopbackNamespace namespace) {
+    private ControlPlane(Path directory, LoopbackNamespace namespace, List<Path> servers) {
         this.directory = directory;
         this.namespace = namespace;
+        Consumer<ServerProcess> setup =
+                member -> member.through(namespace.command().toArray(String[]::new))
+                        .withPeerTls(tlsFlags("--peer-"))
+                        .withClientTls(tlsFlags("--"));
+        this.cluster = LocalCluster.unstarted(directory, List.of(), setup, servers.toArray(Path[]::new));
     }
 
     /**
@@ -57,26 +61,17 @@ public final class ControlPlane implements AutoCloseable {
      * @param flags additional flags for kube-apiserver
      */
     public static ControlPlane start(Path directory, List<Path> servers, String... flags) throws IOException {
-        Path program = kubeApiServer();
-        ControlPlane plane = new ControlPlane(directory, LoopbackNamespace.create());
+        Path program = Programs.installed("kube-apiserver", "conda-forge's kubernetes-server");
+        ControlPlane plane = new ControlPlane(directory, LoopbackNamespace.create(), servers);
         try {
             plane.writeCertificates();
-            plane.startMembers(servers);
+            Parallel.forEach(plane.members(), ServerProcess::start);
             plane.startApiServer(program, flags);
             return plane;
         } catch (IOException | RuntimeException | AssertionError e) {
             plane.close();
             throw e;
         }
-    }
-
-    private static Path kubeApiServer() {
-        return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                .map(folder -> Path.of(folder, "kube-apiserver"))
-                .filter(Files::isExecutable)
-                .findFirst()
-                .orElseThrow(() -> new TestAbortedException(
-                        "Skipped: kube-apiserver is not on the PATH; conda-forge has it in kubernetes-server"));
     }
 
     /** As with kubeadm, the members and the API server have separate authorities. */
@@ -100,44 +95,19 @@ public final class ControlPlane implements AutoCloseable {
         return directory.resolve(name).toString();
     }
 
-    private void startMembers(List<Path> servers) {
-        for (Path server : servers) {
-            members.add(ServerProcess.prepare(server, directory.resolve("m" + members.size()))
-                    .through(namespace.command().toArray(String[]::new))
-                    .withPeerTls(List.of(
-                            "--peer-cert-file=" + file("member.crt"),
-                            "--peer-key-file=" + file("member.key"),
-                            "--peer-trusted-ca-file=" + file("etcd-ca.crt"),
-                            "--peer-client-cert-auth"))
-                    .reserve());
-        }
-        String cluster = IntStream.range(0, members.size())
-                .mapToObj(i -> "m" + i + "=" + members.get(i).peerUrl())
-                .collect(joining(","));
-        for (int i = 0; i < members.size(); i++) {
-            ServerProcess member = members.get(i);
-            member.withFlags(
-                    "--name=m" + i,
-                    "--initial-cluster=" + cluster,
-                    "--listen-client-urls=" + clientUrl(member),
-                    "--advertise-client-urls=" + clientUrl(member),
-                    "--cert-file=" + file("member.crt"),
-                    "--key-file=" + file("member.key"),
-                    "--trusted-ca-file=" + file("etcd-ca.crt"),
-                    "--client-cert-auth");
-        }
-        Parallel.forEach(members, ServerProcess::start);
-    }
-
-    private static String clientUrl(ServerProcess member) {
-        return "https://" + member.target();
+    private List<String> tlsFlags(String port) {
+        return List.of(
+                port + "cert-file=" + file("member.crt"),
+                port + "key-file=" + file("member.key"),
+                port + "trusted-ca-file=" + file("etcd-ca.crt"),
+                port + "client-cert-auth");
     }
 
     private void startApiServer(Path program, String... flags) throws IOException {
         List<String> command = namespace.command(
                 program.toString(),
                 "--etcd-servers="
-                        + members.stream().map(ControlPlane::clientUrl).collect(joining(",")),
+                        + members().stream().map(ServerProcess::clientUrl).collect(joining(",")),
                 "--etcd-cafile=" + file("etcd-ca.crt"),
                 "--etcd-certfile=" + file("etcd-client.crt"),
                 "--etcd-keyfile=" + file("etcd-client.key"),
@@ -178,14 +148,14 @@ public final class ControlPlane implements AutoCloseable {
 
     /** The members, which a test may stop and start. */
     public List<ServerProcess> members() {
-        return List.copyOf(members);
+        return cluster.members();
     }
 
     /** Runs etcdctl against a member, with the certificate of the API server. */
     public Command.Result etcdctl(ServerProcess member, String... arguments) {
         List<String> command = namespace.command(
                 Programs.real("etcdctl").toString(),
-                "--endpoints=" + clientUrl(member),
+                "--endpoints=" + member.clientUrl(),
                 "--dial-timeout=20s",
                 "--command-timeout=20s",
                 "--cacert=" + file("etcd-ca.crt"),
@@ -200,7 +170,7 @@ public final class ControlPlane implements AutoCloseable {
         List<ServerProcess> leaders = new ArrayList<>();
         awaitThat(
                 "a leader",
-                () -> leaders.addAll(members.stream()
+                () -> leaders.addAll(members().stream()
                         .filter(member -> member.isRunning() && leads(member))
                         .toList()));
         return leaders.get(0);
@@ -258,7 +228,7 @@ public final class ControlPlane implements AutoCloseable {
         if (apiServer != null) {
             apiServer.destroyForcibly().onExit().join();
         }
-        members.forEach(ServerProcess::close);
+        cluster.close();
         namespace.close();
     }
 }

@@ -251,7 +251,7 @@ class LargeResponsesTest {
     void shouldCompleteOrRejectEveryLargeResponse() throws Exception {
         ExecutorService callers = Executors.newFixedThreadPool(AT_A_TIME);
         try (ServerProcess server =
-                ServerProcess.prepare(Programs.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", HEAP))) {
+                ServerProcess.prepare(Programs.ours(), directory).withJavaOptions(HEAP)) {
             server.start();
             ManagedChannel other = NettyChannelBuilder.forTarget(server.target())
                     .usePlaintext()
@@ -306,7 +306,7 @@ class LargeResponsesTest {
         int leases = 200_000;
         ExecutorService callers = Executors.newFixedThreadPool(AT_A_TIME);
         try (ServerProcess server =
-                ServerProcess.prepare(Programs.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", HEAP))) {
+                ServerProcess.prepare(Programs.ours(), directory).withJavaOptions(HEAP)) {
             server.start();
             ManagedChannel other = NettyChannelBuilder.forTarget(server.target())
                     .usePlaintext()

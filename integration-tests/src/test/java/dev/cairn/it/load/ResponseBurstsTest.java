@@ -31,7 +31,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
@@ -64,7 +63,7 @@ class ResponseBurstsTest {
 
     @BeforeAll
     static void start() {
-        server = ServerProcess.prepare(Programs.ours(), directory).withVariables(Map.of("CAIRN_JAVA_OPTS", "-Xmx100m"));
+        server = ServerProcess.prepare(Programs.ours(), directory).withJavaOptions("-Xmx100m");
         server.start();
         channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
         KVGrpc.newBlockingStub(channel).put(put(KEY, VALUE).build());

@@ -74,7 +74,7 @@ class EtcdctlLockTest {
 
     @Test
     void shouldRunACommandUnderTheLock() {
-        var held = Command.run(Command.etcdctl(server, "lock", "mutex", "echo", "under the lock"), LIMIT);
+        var held = server.ctl("lock", "mutex", "echo", "under the lock");
         assertThat(held.success()).contains("under the lock");
         assertThat(client.keys("mutex/")).isEmpty();
     }

@@ -1,10 +1,10 @@
 package dev.cairn.it.log;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
-import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
@@ -42,12 +42,7 @@ class AuditCoverageTest {
 
     private ServerProcess start(String rules) {
         return ServerProcess.start(
-                Programs.ours(),
-                directory,
-                "--audit-log=" + file,
-                "--audit-sync",
-                "--bcrypt-cost=4",
-                "--audit-rules=" + rules);
+                ours(), directory, "--audit-log=" + file, "--audit-sync", "--bcrypt-cost=4", "--audit-rules=" + rules);
     }
 
     private static String base64(String text) {
@@ -77,7 +72,7 @@ class AuditCoverageTest {
     }
 
     private static Command.Result ctl(ServerProcess server, String arguments) {
-        return Command.run(Command.etcdctl(server, arguments.split(" ")), LIMIT);
+        return server.ctl(arguments.split(" "));
     }
 
     @Test
@@ -130,16 +125,16 @@ class AuditCoverageTest {
     /** The member that has proposed the end of a lease may be gone when it is applied. */
     @Test
     void shouldNameTheKeysOfALeaseOnTheOtherMembersToo() {
-        try (Group group = Group.bootstrap(directory, List.of("--audit-log=log"), Group.ours(), Group.ours())) {
-            group.awaitLeader();
-            call(group.member(0), "lease/grant", "{'ID':1,'TTL':600}");
-            call(group.member(0), "kv/put", "{'key':</leased>,'lease':1}");
-            call(group.member(0), "lease/revoke", "{'ID':1}");
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of("--audit-log=log"), ours(), ours())) {
+            cluster.awaitLeader();
+            call(cluster.member(0), "lease/grant", "{'ID':1,'TTL':600}");
+            call(cluster.member(0), "kv/put", "{'key':</leased>,'lease':1}");
+            call(cluster.member(0), "lease/revoke", "{'ID':1}");
 
-            ServerProcess other = group.member(1);
+            ServerProcess other = cluster.member(1);
             other.await("the line", LIMIT, () -> other.log().contains("LeaseEnd"));
             assertThat(other.log()).containsPattern("LeaseEnd.*/leased");
-            assertThat(group.member(0).log()).doesNotContain("LeaseEnd");
+            assertThat(cluster.member(0).log()).doesNotContain("LeaseEnd");
         }
     }
 

@@ -27,7 +27,7 @@ class AuditTest {
     Path directory;
 
     private static Command.Result ctl(ServerProcess server, String arguments) {
-        return Command.run(Command.etcdctl(server, arguments.split(" ")), LIMIT);
+        return server.ctl(arguments.split(" "));
     }
 
     private static void send(ServerProcess server, String method, String path, String body) throws Exception {

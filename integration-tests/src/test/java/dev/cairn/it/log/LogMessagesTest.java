@@ -3,7 +3,7 @@ package dev.cairn.it.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.kubernetes.LoopbackNamespace;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
@@ -109,38 +109,39 @@ class LogMessagesTest {
                 "--quota-backend-bytes=" + (4 << 20),
                 "--warning-apply-duration=1ns",
                 "--warning-unary-request-duration=1ns");
-        try (Group group = Group.bootstrap(directory, flags, Programs.ours(), Programs.ours(), Programs.ours())) {
-            awaitLines(group, START);
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, flags, Programs.ours(), Programs.ours(), Programs.ours())) {
+            awaitLines(cluster, START);
 
             for (int i = 0; i < 50; i++) {
-                group.ctl(0, "put", "k" + i, "v").success();
+                cluster.ctl(0, "put", "k" + i, "v").success();
             }
-            group.ctl(0, "compact", "10").success();
-            group.ctl(0, "defrag").success();
-            group.ctl(0, "snapshot", "save", directory.resolve("backup.db").toString())
+            cluster.ctl(0, "compact", "10").success();
+            cluster.ctl(0, "defrag").success();
+            cluster.ctl(0, "snapshot", "save", directory.resolve("backup.db").toString())
                     .success();
-            fill(group);
-            awaitLines(group, WORK);
-            group.ctl(0, "del", "big", "--prefix").success();
-            group.ctl(0, "alarm", "disarm");
+            fill(cluster);
+            awaitLines(cluster, WORK);
+            cluster.ctl(0, "del", "big", "--prefix").success();
+            cluster.ctl(0, "alarm", "disarm");
 
-            int leader = group.awaitLeader();
-            group.member(leader).kill();
+            int leader = cluster.awaitLeader();
+            cluster.member(leader).kill();
             int next = (leader + 1) % 3;
-            group.ctlUntilDone(next, "put", "after", "v");
-            group.member(leader).start();
-            group.ctlUntilDone(leader, "get", "after");
-            group.ctlUntilDone(next, "member", "remove", group.id(leader));
-            assertThat(group.member(leader).awaitEnd(LIMIT))
+            cluster.ctlUntilDone(next, "put", "after", "v");
+            cluster.member(leader).start();
+            cluster.ctlUntilDone(leader, "get", "after");
+            cluster.ctlUntilDone(next, "member", "remove", cluster.id(leader));
+            assertThat(cluster.member(leader).awaitEnd(LIMIT))
                     .as("a removed member ends")
                     .isZero();
-            awaitLines(group, CHANGES);
+            awaitLines(cluster, CHANGES);
 
-            int last = group.awaitLeader();
+            int last = cluster.awaitLeader();
             int other = 3 - leader - last;
-            group.member(last).terminate(LIMIT);
-            group.member(other).terminate(LIMIT);
-            awaitLines(group, STOP);
+            cluster.member(last).terminate(LIMIT);
+            cluster.member(other).terminate(LIMIT);
+            awaitLines(cluster, STOP);
         }
     }
 
@@ -165,8 +166,8 @@ class LogMessagesTest {
                                 .doesNotContain("grpc+http", "ready to downgrade"));
 
                 await().atMost(LIMIT)
-                        .untilAsserted(() -> Command.run(Command.etcdctl(server, "downgrade", "enable", "3.6"), LIMIT)
-                                .success());
+                        .untilAsserted(
+                                () -> server.ctl("downgrade", "enable", "3.6").success());
                 await().atMost(LIMIT)
                         .untilAsserted(() -> assertThat(server.log())
                                 .contains("\"The server is ready to downgrade\",\"target-version\":\"3.6.0\""));
@@ -188,12 +189,12 @@ class LogMessagesTest {
         }
     }
 
-    private static void fill(Group group) {
+    private static void fill(LocalCluster cluster) {
         String value = "x".repeat(1_000_000);
         for (int i = 0; i < 20; i++) {
             Command.Result result = Command.start(List.of(
                             Programs.real("etcdctl").toString(),
-                            "--endpoints=" + group.member(0).target(),
+                            "--endpoints=" + cluster.member(0).target(),
                             "put",
                             "big" + i))
                     .input(value)
@@ -206,14 +207,14 @@ class LogMessagesTest {
         throw new AssertionError("the quota was never reached");
     }
 
-    private static void awaitLines(Group group, List<String> wanted) {
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(lines(group)).containsAll(wanted));
+    private static void awaitLines(LocalCluster cluster, List<String> wanted) {
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(lines(cluster)).containsAll(wanted));
     }
 
-    private static Set<String> lines(Group group) {
+    private static Set<String> lines(LocalCluster cluster) {
         Set<String> lines = new TreeSet<>();
         for (int member = 0; member < 3; member++) {
-            Matcher matcher = LINE.matcher(group.member(member).log());
+            Matcher matcher = LINE.matcher(cluster.member(member).log());
             while (matcher.find()) {
                 String message = IDS.matcher(matcher.group(2)).replaceAll("ID").replaceAll("\\d+", "N");
                 lines.add(matcher.group(1) + " " + message);

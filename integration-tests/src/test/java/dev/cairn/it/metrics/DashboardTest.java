@@ -2,12 +2,11 @@ package dev.cairn.it.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.io.IOException;
@@ -47,16 +46,15 @@ class DashboardTest {
         // Goal: dashboards and alerts made for etcd give the same results for our server. Method: every query, and
         // every part of an alert's condition, is evaluated for both clusters in one Prometheus; finally both clusters
         // lose their quorum.
-        Path program = Prometheus.program("prometheus");
-        assumeTrue(program != null, "Skipped: no prometheus on the PATH (Debian package prometheus)");
+        Path program = Programs.installed("prometheus", "Debian's prometheus");
         List<String> flags = List.of("--metrics=extensive");
-        try (Group real = Group.bootstrap(
+        try (LocalCluster real = LocalCluster.bootstrap(
                         directory.resolve("real"),
                         flags,
                         Programs.real("etcd"),
                         Programs.real("etcd"),
                         Programs.real("etcd"));
-                Group ours = Group.bootstrap(
+                LocalCluster ours = LocalCluster.bootstrap(
                         directory.resolve("ours"), flags, Programs.ours(), Programs.ours(), Programs.ours());
                 Prometheus prometheus = Prometheus.start(
                         Objects.requireNonNull(program),
@@ -79,9 +77,9 @@ class DashboardTest {
                         .as(rule.toString())
                         .isEqualTo("ok");
             }
-            for (Group group : List.of(real, ours)) {
-                group.member(1).kill();
-                group.member(2).kill();
+            for (LocalCluster cluster : List.of(real, ours)) {
+                cluster.member(1).kill();
+                cluster.member(2).kill();
             }
             await("alerts about both clusters").atMost(LIMIT).untilAsserted(() -> {
                 assertThat(alerting(prometheus, REAL)).contains("etcdNoLeader", "etcdInsufficientMembers");
@@ -96,8 +94,7 @@ class DashboardTest {
 
     @Test
     void shouldHaveRulesAndScrapesThatPrometheusAccepts() {
-        Path promtool = Prometheus.program("promtool");
-        assumeTrue(promtool != null, "Skipped: no promtool on the PATH (Debian package prometheus)");
+        Path promtool = Programs.installed("promtool", "Debian's prometheus");
         Command.run(List.of(String.valueOf(promtool), "check", "rules", RULES.toString()), LIMIT)
                 .success();
         Command.run(
@@ -218,11 +215,10 @@ class DashboardTest {
         return names;
     }
 
-    private static void traffic(Group group) {
+    private static void traffic(LocalCluster cluster) {
         for (int member = 0; member < MEMBERS; member++) {
             for (List<String> call : List.of(List.of("put", "a", "1"), List.of("get", "a"), List.of("get", "b"))) {
-                Command.run(Command.etcdctl(group.member(member), call.toArray(String[]::new)), LIMIT)
-                        .success();
+                cluster.member(member).ctl(call.toArray(String[]::new)).success();
             }
         }
     }

@@ -3,7 +3,7 @@ package dev.cairn.it.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -123,18 +123,19 @@ class MetricNamesTest {
     private static Scrape underLoad(Path directory, Path server) {
         List<String> flags = List.of(
                 "--metrics=extensive", "--snapshot-count=20", "--snapshot-catchup-entries=5", "--max-snapshots=1");
-        try (Group group = Group.bootstrap(directory, flags, server, server, server)) {
-            group.makeLeader(0);
-            group.member(2).kill();
-            Calls.write(group.member(0), WRITES);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, server, server, server)) {
+            cluster.makeLeader(0);
+            cluster.member(2).kill();
+            Calls.write(cluster.member(0), WRITES);
             // The member needs a snapshot to catch up.
-            group.start(2);
-            group.awaitEqualStores();
-            group.makeLeader(0);
+            cluster.start(2);
+            cluster.awaitEqualStores();
+            cluster.makeLeader(0);
             await("all that happens late")
                     .atMost(LIMIT)
-                    .until(() -> Scrape.of(group.member(0)).families().keySet().containsAll(LATE_FAMILIES));
-            return Scrape.of(group.member(0));
+                    .until(() ->
+                            Scrape.of(cluster.member(0)).families().keySet().containsAll(LATE_FAMILIES));
+            return Scrape.of(cluster.member(0));
         }
     }
 
@@ -269,9 +270,9 @@ class MetricNamesTest {
             run(server, "user", "add", "somebody:secret");
             run(server, "user", "list");
             run(server, "auth", "status");
-            Command.run(Command.etcdctl(server, "user", "get", "nobody"), LIMIT);
-            Command.run(Command.etcdctl(server, "get", "x", "--rev=1"), LIMIT);
-            Command.run(Command.etcdctl(server, "lease", "revoke", "1234"), LIMIT);
+            server.ctl("user", "get", "nobody");
+            server.ctl("get", "x", "--rev=1");
+            server.ctl("lease", "revoke", "1234");
             Scrape.get(server.clientUrl() + "/health");
             Scrape.get(server.clientUrl() + "/livez");
             Scrape.get(server.clientUrl() + "/readyz");
@@ -291,7 +292,7 @@ class MetricNamesTest {
         }
 
         private static String run(ServerProcess server, String... arguments) {
-            return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+            return server.ctl(arguments).success();
         }
     }
 }

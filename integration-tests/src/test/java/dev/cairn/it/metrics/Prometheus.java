@@ -6,10 +6,9 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.testing.Ports;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URLEncoder;
@@ -21,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.awaitility.Awaitility;
-import org.jspecify.annotations.Nullable;
 
 /** A Prometheus server that scrapes clusters, each as a separate job. Confined to the test's thread. */
 final class Prometheus implements AutoCloseable {
@@ -35,19 +33,8 @@ final class Prometheus implements AutoCloseable {
         this.url = url;
     }
 
-    /** Finds a program on the PATH; returns null if it is missing. */
-    static @Nullable Path program(String name) {
-        for (String directory : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
-            Path candidate = Path.of(directory, name);
-            if (!directory.isEmpty() && Files.isExecutable(candidate)) {
-                return candidate;
-            }
-        }
-        return null;
-    }
-
     /** Starts a server that scrapes every second and evaluates these rules. */
-    static Prometheus start(Path program, Path directory, Path rules, Map<String, Group> jobs, int members) {
+    static Prometheus start(Path program, Path directory, Path rules, Map<String, LocalCluster> jobs, int members) {
         StringBuilder config = new StringBuilder("global: {scrape_interval: 1s, evaluation_interval: 1s}\n")
                 .append("rule_files: ['" + rules + "']\nscrape_configs:\n");
         jobs.forEach((job, group) -> {

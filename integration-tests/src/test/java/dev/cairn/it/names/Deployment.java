@@ -1,6 +1,7 @@
 package dev.cairn.it.names;
 
-import dev.cairn.it.cluster.Group;
+import static dev.cairn.it.process.Programs.real;
+
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -97,7 +98,7 @@ final class Deployment {
                 startUpstream();
                 yield tools.restores();
             }
-            case JAVA_CLIENT -> tools.reads(startService(Group.real(), STALE_ADDRESSES));
+            case JAVA_CLIENT -> tools.reads(startService(real(), STALE_ADDRESSES));
         };
     }
 
@@ -108,7 +109,7 @@ final class Deployment {
     private boolean restart() throws IOException {
         prepare(3, tlsFlags(Stream.of("etcd", "m0", "m1", "m2").map(site::name).toArray(String[]::new)));
         configureByNames(site::name);
-        site.group().start(0, 1, 2);
+        site.cluster().start(0, 1, 2);
         members.forEach(ServerProcess::kill);
         return start(members);
     }
@@ -118,7 +119,7 @@ final class Deployment {
         members.get(0)
                 .withFlags("--name=m0", "--initial-cluster=m0=" + url(0, site::name))
                 .start();
-        site.group().changeUntilDone("member", "add", "m1", "--peer-urls=" + url(1, site::name));
+        site.cluster().changeUntilDone("member", "add", "m1", "--peer-urls=" + url(1, site::name));
         configure(i -> List.of(initialCluster(site::name), "--initial-cluster-state=existing"));
         return start(List.of(members.get(1)));
     }
@@ -136,7 +137,7 @@ final class Deployment {
 
     private boolean discoverByService() {
         String endpoint = site.name("m0") + ":" + startUpstream();
-        site.group().ctlUntilDone(0, "put", "/_etcd/registry/token/_config/size", "1");
+        site.cluster().ctlUntilDone(0, "put", "/_etcd/registry/token/_config/size", "1");
         prepare(1, List.of());
         configure(i -> List.of("--initial-cluster=", "--discovery-token=token", "--discovery-endpoints=" + endpoint));
         return start(members);
@@ -146,12 +147,12 @@ final class Deployment {
     private boolean discoverByV2(List<String> staleAddresses) throws IOException {
         String endpoint = startService(Programs.earlier("v35"), staleAddresses, "--enable-v2");
         HttpURLConnection put = (HttpURLConnection)
-                URI.create(site.group().member(0).clientUrl() + "/v2/keys/token/_config/size?value=1")
+                URI.create(site.cluster().member(0).clientUrl() + "/v2/keys/token/_config/size?value=1")
                         .toURL()
                         .openConnection();
         put.setRequestMethod("PUT");
         put.getInputStream().close();
-        members.add(site.prepare(program.equals(Group.real()) ? Programs.earlier("v36") : program));
+        members.add(site.prepare(program.equals(real()) ? Programs.earlier("v36") : program));
         configure(i -> List.of("--initial-cluster=", "--discovery=http://" + endpoint + "/v2/keys/token"));
         return start(members);
     }
@@ -198,7 +199,7 @@ final class Deployment {
     }
 
     private int startUpstream() {
-        ServerProcess upstream = site.prepare(Group.real());
+        ServerProcess upstream = site.prepare(real());
         upstream.start();
         return upstream.clientPort();
     }

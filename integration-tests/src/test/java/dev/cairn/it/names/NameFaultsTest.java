@@ -1,12 +1,13 @@
 package dev.cairn.it.names;
 
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static dev.cairn.testing.dns.NameServer.Conduct.HEALTHY;
 import static dev.cairn.testing.dns.NameServer.Conduct.REFUSING;
 import static dev.cairn.testing.dns.NameServer.Conduct.SILENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.names.Deployment.Use;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
@@ -127,12 +128,12 @@ class NameFaultsTest {
     @Tag("comparisons")
     void shouldOutlastTheDefaultTimeoutAndNameDns() throws IOException {
         try (Site site = new Site(directory, firstIsSilent())) {
-            Deployment ours = new Deployment(site, Group.ours(), OUR_LIMIT);
+            Deployment ours = new Deployment(site, ours(), OUR_LIMIT);
             assertThat(ours.becomesHealthy(Use.RESTART_WITH_TLS)).as(ours::logs).isTrue();
 
             assertThat(Command.etcdutl(
                                     "doctor",
-                                    "--endpoints=" + site.group().member(0).target())
+                                    "--endpoints=" + site.cluster().member(0).target())
                             .out())
                     .contains("DNS lookups are slow on m0 [failing-dns]", "m1.cluster.test to reach m1");
         }
@@ -146,7 +147,7 @@ class NameFaultsTest {
         try (Site site = new Site(directory, otherDomains(conduct))) {
             site.beginFaults();
             Command.Result doctor = site.start(
-                            Group.ours().resolveSibling("etcdutl").toString(), "doctor", "--endpoints=a.other.test:1")
+                            ours().resolveSibling("etcdutl").toString(), "doctor", "--endpoints=a.other.test:1")
                     .await(OUR_LIMIT);
 
             assertThat(doctor.out()).contains(evidence);
@@ -161,7 +162,7 @@ class NameFaultsTest {
     void shouldServeWithoutTheNamesOfCollectorAndBucket() throws IOException {
         try (Site site = new Site(directory, otherDomains(SILENT, "search .", "options timeout:30"))) {
             site.beginFaults();
-            ServerProcess member = site.prepare(Group.ours())
+            ServerProcess member = site.prepare(ours())
                     .withVariables(Map.of(
                             "AWS_EC2_METADATA_DISABLED",
                             "true",
@@ -178,7 +179,7 @@ class NameFaultsTest {
                             "--backup-dir=" + site.file("backups"),
                             "--backup-url=s3://bucket/backups?endpoint=http://s3.other.test:1");
             member.start();
-            site.group().ctlUntilDone(0, "put", "k", "v");
+            site.cluster().ctlUntilDone(0, "put", "k", "v");
             assertThat(site.sinceFirstQuery()).isLessThan(MARGIN);
             member.await("both lookups", OUR_LIMIT, () -> site.asked().size() >= 2);
 
@@ -194,7 +195,7 @@ class NameFaultsTest {
         String subject = use + " under " + faults;
         Duration ofEtcd;
         try (Site site = new Site(directory.resolve("etcd"), faults)) {
-            if (!new Deployment(site, Group.real(), ETCD_LIMIT).becomesHealthy(use)) {
+            if (!new Deployment(site, real(), ETCD_LIMIT).becomesHealthy(use)) {
                 System.out.println(subject + ": etcd is not healthy");
                 return false;
             }
@@ -203,8 +204,7 @@ class NameFaultsTest {
         try (Site site = new Site(directory.resolve("ours"), faults);
                 IdleTime idle = new IdleTime(
                         () -> machine == Machine.BUSY && !site.asked().isEmpty())) {
-            Deployment ours =
-                    new Deployment(site, Group.ours(), OUR_LIMIT.multipliedBy(machine == Machine.BUSY ? 2 : 1));
+            Deployment ours = new Deployment(site, ours(), OUR_LIMIT.multipliedBy(machine == Machine.BUSY ? 2 : 1));
             assertThat(ours.becomesHealthy(use))
                     .as(() -> subject + "\n" + ours.logs())
                     .isTrue();

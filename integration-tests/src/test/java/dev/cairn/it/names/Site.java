@@ -1,6 +1,6 @@
 package dev.cairn.it.names;
 
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.dns.NameServer;
@@ -31,7 +31,7 @@ final class Site implements AutoCloseable {
 
     private final Path directory;
     private final Faults faults;
-    private final Group group;
+    private final LocalCluster cluster;
     private final List<NameServer> servers = new ArrayList<>();
     private final List<Command> commands = new ArrayList<>();
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
@@ -41,7 +41,7 @@ final class Site implements AutoCloseable {
     Site(Path directory, Faults faults) throws IOException {
         this.directory = Files.createDirectories(directory);
         this.faults = faults;
-        this.group = Group.bootstrap(directory, List.of());
+        this.cluster = LocalCluster.empty(directory);
         // All addresses in 127/8 are local; random ones avoid conflicts with other tests.
         String network = "127." + ThreadLocalRandom.current().nextInt(1, 255) + "."
                 + ThreadLocalRandom.current().nextInt(255) + ".";
@@ -112,15 +112,15 @@ final class Site implements AutoCloseable {
         return directory.resolve(name);
     }
 
-    Group group() {
-        return group;
+    LocalCluster cluster() {
+        return cluster;
     }
 
     /** Prepares the next member of the group. Its host has the label {@code m0}, {@code m1} and so on. */
     ServerProcess prepare(Path program) {
-        int number = group.prepare(program);
+        int number = cluster.prepare(program);
         addRecords(server -> server.host(fullName("m" + number), "127.0.0.1"));
-        return group.member(number).through(launcher().toArray(String[]::new));
+        return cluster.member(number).through(launcher().toArray(String[]::new));
     }
 
     Command start(String... arguments) {
@@ -139,7 +139,7 @@ final class Site implements AutoCloseable {
     @Override
     public void close() {
         commands.forEach(Command::kill);
-        group.close();
+        cluster.close();
         servers.forEach(NameServer::close);
     }
 }

@@ -1,7 +1,8 @@
 package dev.cairn.it.names;
 
+import static dev.cairn.it.process.Programs.real;
+
 import dev.cairn.client.EtcdClient;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.process.Command;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +25,7 @@ final class Tools {
     }
 
     boolean diagnoses(String endpoint) {
-        if (program.equals(Group.real())) {
+        if (program.equals(real())) {
             return run(beside("etcdctl"), "endpoint", "status", "--endpoints=" + endpoint) == 0;
         }
         // The status 2 stands for warnings, such as that about a cluster of one member.
@@ -34,7 +35,7 @@ final class Tools {
     /** Restores a snapshot of the first member. The two peer URLs are equal only after a lookup. */
     boolean restores() {
         String snapshot = site.file("snapshot.db").toString();
-        site.group().ctlUntilDone(0, "snapshot", "save", snapshot);
+        site.cluster().ctlUntilDone(0, "snapshot", "save", snapshot);
         int exit = run(
                 beside("etcdutl"),
                 "snapshot",
@@ -48,7 +49,7 @@ final class Tools {
 
     /** Both clients get the default timeout of the Java client. */
     boolean reads(String endpoint) {
-        if (program.equals(Group.real())) {
+        if (program.equals(real())) {
             return run(
                             beside("etcdctl"),
                             "get",

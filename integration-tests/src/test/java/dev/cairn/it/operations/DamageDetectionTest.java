@@ -1,12 +1,12 @@
 package dev.cairn.it.operations;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
-import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.KvException;
@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,8 +37,7 @@ class DamageDetectionTest {
 
     @Test
     void shouldReportWhatTheScrubFindsAndServeOnWithoutPeers() throws IOException {
-        try (ServerProcess server =
-                ServerProcess.start(Programs.ours(), directory, "--auto-repair", "--scrub-interval=100ms")) {
+        try (ServerProcess server = ServerProcess.start(ours(), directory, "--auto-repair", "--scrub-interval=100ms")) {
             ctl(server, "put", "key", "never read again");
             ctl(server, "put", "key", "current");
             // Flushes the store.
@@ -55,7 +53,7 @@ class DamageDetectionTest {
 
     @Test
     void shouldCheckThePagesAfterEndsByASignal() throws IOException {
-        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory)) {
+        try (ServerProcess server = ServerProcess.start(ours(), directory)) {
             ctl(server, "put", "key", "value");
             server.terminate(LIMIT);
             crashTwice(server);
@@ -69,7 +67,7 @@ class DamageDetectionTest {
 
     @Test
     void shouldTellALostLogFromAMistypedFlag() throws IOException {
-        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory)) {
+        try (ServerProcess server = ServerProcess.start(ours(), directory)) {
             server.terminate(LIMIT);
             assertThat(server.withFlags("--wal-dir=" + directory.resolve("typo"))
                             .tryStart(LIMIT))
@@ -88,16 +86,16 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldRepairWhatTheScrubFindsOnlyBesideAQuorum() {
-        try (Group group = bootstrap("--scrub-interval=200ms")) {
-            String id = group.id(0);
-            group.member(2).kill();
-            FileDamage.LOG.inflict(group.member(0).dataDirectory());
-            awaitLog(group.member(0), "scrub found damage");
-            group.ctlUntilDone(0, "put", "still", "needed");
-            awaitLog(group.member(0), "repair: waiting");
-            assertThat(group.member(0).log()).doesNotContain("repair: begun");
-            group.start(2);
-            awaitRepair(group, 0, id);
+        try (LocalCluster cluster = bootstrap("--scrub-interval=200ms")) {
+            String id = cluster.id(0);
+            cluster.member(2).kill();
+            FileDamage.LOG.inflict(cluster.member(0).dataDirectory());
+            awaitLog(cluster.member(0), "scrub found damage");
+            cluster.ctlUntilDone(0, "put", "still", "needed");
+            awaitLog(cluster.member(0), "repair: waiting");
+            assertThat(cluster.member(0).log()).doesNotContain("repair: begun");
+            cluster.start(2);
+            awaitRepair(cluster, 0, id);
         }
     }
 
@@ -106,13 +104,13 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldRepairAStoreThatEndsTheProcess() throws IOException {
-        try (Group group = bootstrap()) {
-            String id = group.id(0);
-            ServerProcess member = group.member(0);
+        try (LocalCluster cluster = bootstrap()) {
+            String id = cluster.id(0);
+            ServerProcess member = cluster.member(0);
             member.terminate(LIMIT);
             crashTwice(member);
             member.start();
-            awaitRepair(group, 0, id);
+            awaitRepair(cluster, 0, id);
         }
     }
 
@@ -121,38 +119,38 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldNotReplaceAMemberWhileTheLeaderDiffers() throws KvException {
-        try (Group group =
+        try (LocalCluster cluster =
                 bootstrap("--repair-empty-data-dir", "--snapshot-count=10", "--snapshot-catchup-entries=5")) {
             for (int i = 0; i < 30; i++) {
-                group.ctlUntilDone(0, "put", "key", "value");
+                cluster.ctlUntilDone(0, "put", "key", "value");
             }
-            group.member(0).terminate(LIMIT);
-            diverge(group.member(0));
-            group.ctlUntilDone(1, "put", "key", "right");
-            group.start(0);
-            group.makeLeader(0);
-            String members = group.ctlUntilDone(1, "member", "list");
-            ServerProcess emptied = group.member(2);
+            cluster.member(0).terminate(LIMIT);
+            diverge(cluster.member(0));
+            cluster.ctlUntilDone(1, "put", "key", "right");
+            cluster.start(0);
+            cluster.makeLeader(0);
+            String members = cluster.ctlUntilDone(1, "member", "list");
+            ServerProcess emptied = cluster.member(2);
             emptied.kill();
 
             CompletableFuture<?> start =
                     CompletableFuture.runAsync(() -> emptied.withoutData().tryStart(LIMIT));
 
             awaitLog(emptied, "docs/operate/runbooks.md#corrupt");
-            assertThat(group.ctlUntilDone(1, "member", "list")).isEqualTo(members);
-            assertThat(group.ctlUntilDone(1, "get", "invented")).isBlank();
+            assertThat(cluster.ctlUntilDone(1, "member", "list")).isEqualTo(members);
+            assertThat(cluster.ctlUntilDone(1, "get", "invented")).isBlank();
             emptied.kill();
             start.join();
         }
     }
 
-    private Group bootstrap(String... flags) {
+    private LocalCluster bootstrap(String... flags) {
         List<String> all = new ArrayList<>(List.of(flags));
         all.add("--auto-repair");
-        Group group = Group.bootstrap(directory, all, Group.ours(), Group.ours(), Group.ours());
-        group.ctlUntilDone(0, "put", "key", "value");
-        group.awaitEqualStores();
-        return group;
+        LocalCluster cluster = LocalCluster.bootstrap(directory, all, ours(), ours(), ours());
+        cluster.ctlUntilDone(0, "put", "key", "value");
+        cluster.awaitEqualStores();
+        return cluster;
     }
 
     /** Gives the store a revision with a valid checksum that the cluster has never written. */
@@ -173,23 +171,22 @@ class DamageDetectionTest {
         try (RandomAccessFile file = new RandomAccessFile(store.toFile(), "rw")) {
             file.setLength(8192);
         }
-        server.withVariables(
-                Map.of("CAIRN_JAVA_OPTS", "-XX:-CreateCoredumpOnCrash -XX:ErrorFile=" + directory.resolve("crash")));
+        server.withJavaOptions("-XX:-CreateCoredumpOnCrash -XX:ErrorFile=" + directory.resolve("crash"));
         for (int i = 0; i < 2; i++) {
             assertThat(server.tryStart(LIMIT)).isNotNull();
             assertThat(server.logTail()).contains("SIGBUS");
         }
     }
 
-    private static void awaitRepair(Group group, int number, String oldId) {
-        group.member(number).await("a voter with a new ID", LIMIT, () -> {
+    private static void awaitRepair(LocalCluster cluster, int number, String oldId) {
+        cluster.member(number).await("a voter with a new ID", LIMIT, () -> {
             // The member itself may apply its promotion last.
-            String members = group.ctl(number, "member", "list").out();
+            String members = cluster.ctl(number, "member", "list").out();
             return !members.contains(oldId)
                     && members.lines().filter(line -> line.endsWith("false")).count() == 3;
         });
-        group.ctlUntilDone(number, "put", "after", "the repair");
-        group.awaitEqualStores();
+        cluster.ctlUntilDone(number, "put", "after", "the repair");
+        cluster.awaitEqualStores();
     }
 
     private static void awaitLog(ServerProcess server, String text) {
@@ -197,6 +194,6 @@ class DamageDetectionTest {
     }
 
     private static String ctl(ServerProcess server, String... arguments) {
-        return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+        return server.ctl(arguments).success();
     }
 }

@@ -1,9 +1,10 @@
 package dev.cairn.it.operations;
 
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
@@ -28,36 +29,36 @@ class MemberCommandTest {
     @Test
     @MostlyWaits
     void shouldReplaceAMemberOfEtcdWithoutRiskingTheQuorum() {
-        try (Group group =
-                Group.bootstrap(directory, List.of("--bcrypt-cost=4"), Group.real(), Group.real(), Group.real())) {
-            ServerProcess lost = group.member(2);
-            String oldId = group.id(2);
-            String cluster = " --user=root:secret --endpoints=" + lost.clientUrl() + ","
-                    + group.member(0).clientUrl();
-            String self = " --name=m2 --initial-advertise-peer-urls=" + lost.peerUrl() + cluster;
+        try (LocalCluster cluster =
+                LocalCluster.bootstrap(directory, List.of("--bcrypt-cost=4"), real(), real(), real())) {
+            ServerProcess lost = cluster.member(2);
+            String oldId = cluster.id(2);
+            String endpoints = " --user=root:secret --endpoints=" + lost.clientUrl() + ","
+                    + cluster.member(0).clientUrl();
+            String self = " --name=m2 --initial-advertise-peer-urls=" + lost.peerUrl() + endpoints;
             String setAside = "set-aside --timeout=1ms --data-dir=" + lost.dataDirectory();
             assertRefused("add" + self, "first run 'etcdutl member remove " + oldId);
             assertRefused(setAside, "in use by etcd");
-            assertRefused("promote m9" + cluster, "m9 is not among the members");
-            assertRefused("remove m9" + cluster, "m9 is not among the members");
+            assertRefused("promote m9" + endpoints, "m9 is not among the members");
+            assertRefused("remove m9" + endpoints, "m9 is not among the members");
             assertRefused("remove" + self, "still serves");
             assertRefused("remove --force" + self.replace("=m2", "=m1"), "but the settings name m1");
             assertRefused("add" + self.replace("=m2", "=m1"), "but the settings name m1");
             assertRefused(setAside + "/member", "is inside a data directory");
             assertRefused("remove m2 --force --wait=0s --endpoints=" + lost.clientUrl(), "must name another one");
 
-            group.makeLeader(0);
+            cluster.makeLeader(0);
             for (String command : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
-                group.ctl(0, command.split(" ")).success();
+                cluster.ctl(0, command.split(" ")).success();
             }
             lost.kill();
-            ServerProcess leader = group.member(0);
+            ServerProcess leader = cluster.member(0);
             leader.await(
                     "the loss of a peer",
                     Machine.LIMIT,
                     () -> leader.page("/metrics").contains("Remote=\"" + oldId + "\"} 0"));
-            assertRefused("remove m1 --force --wait=0s" + cluster, "the quorum is at risk");
-            assertRefused("wait --wait=0s" + cluster, lost.clientUrl());
+            assertRefused("remove m1 --force --wait=0s" + endpoints, "the quorum is at risk");
+            assertRefused("wait --wait=0s" + endpoints, lost.clientUrl());
 
             assertThat(awaiting("remove" + self)).contains("Removed member " + oldId);
             assertThat(member("remove" + self).success()).contains("Nothing to remove");
@@ -88,10 +89,10 @@ class MemberCommandTest {
                             "--initial-cluster=" + settings.split("\"", -1)[1])
                     .start();
             String promoted = awaiting("promote" + self);
-            assertThat(member("promote m2" + cluster).success())
+            assertThat(member("promote m2" + endpoints).success())
                     .isEqualTo(promoted)
                     .doesNotContain(oldId);
-            assertThat(member("wait" + cluster).success().lines())
+            assertThat(member("wait" + endpoints).success().lines())
                     .hasSize(3)
                     .allMatch(line -> line.endsWith("serves."));
         }
@@ -101,12 +102,12 @@ class MemberCommandTest {
     void shouldRestoreBesideASeparateWalAndKeepTheOldFiles() throws IOException {
         Path wal = directory.resolve("wal");
         Path snapshot = directory.resolve("saved.db");
-        try (Group group = Group.bootstrap(directory, List.of("--wal-dir=" + wal), Group.real())) {
-            ServerProcess server = group.member(0);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of("--wal-dir=" + wal), real())) {
+            ServerProcess server = cluster.member(0);
             Path data = server.dataDirectory();
-            group.ctl(0, "put", "key", "saved").success();
-            group.ctl(0, "snapshot", "save", snapshot.toString()).success();
-            group.ctl(0, "put", "key", "later").success();
+            cluster.ctl(0, "put", "key", "saved").success();
+            cluster.ctl(0, "snapshot", "save", snapshot.toString()).success();
+            cluster.ctl(0, "put", "key", "later").success();
             String restore = "restore %s --timeout=1ms --name=m0 --data-dir=%s --wal-dir=%s"
                             .formatted(snapshot, data, wal)
                     + " --initial-advertise-peer-urls=%1$s --initial-cluster=m0=%1$s".formatted(server.peerUrl());
@@ -132,14 +133,14 @@ class MemberCommandTest {
                             .success())
                     .contains("revision: 3\n");
             server.start();
-            assertThat(group.ctl(0, "get", "key", "-w", "fields").success()).contains("saved", ": 3501000000000\n");
+            assertThat(cluster.ctl(0, "get", "key", "-w", "fields").success()).contains("saved", ": 3501000000000\n");
         }
     }
 
     @Test
     void shouldNotReportSuccessForTwoClusters() {
-        try (ServerProcess one = ServerProcess.start(Group.real(), directory.resolve("one"));
-                ServerProcess other = ServerProcess.start(Group.real(), directory.resolve("other"))) {
+        try (ServerProcess one = ServerProcess.start(real(), directory.resolve("one"));
+                ServerProcess other = ServerProcess.start(real(), directory.resolve("other"))) {
             assertRefused("wait --endpoints=" + one.clientUrl() + "," + other.clientUrl(), "two clusters serve");
         }
     }
@@ -148,9 +149,9 @@ class MemberCommandTest {
     @Test
     @MostlyWaits
     void shouldNotJudgeAMemberByAUrlThatLeadsToAnother() {
-        try (Group group = Group.bootstrap(directory, List.of(), Group.real(), Group.real())) {
-            String shared = group.member(0).clientUrl();
-            ServerProcess hidden = group.member(1);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real(), real())) {
+            String shared = cluster.member(0).clientUrl();
+            ServerProcess hidden = cluster.member(1);
             hidden.terminate(Machine.LIMIT);
             hidden.withFlags("--name=m1", "--advertise-client-urls=" + shared).start();
             String both = " --endpoints=" + shared + "," + hidden.clientUrl();

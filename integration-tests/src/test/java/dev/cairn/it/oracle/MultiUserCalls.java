@@ -90,11 +90,11 @@ final class MultiUserCalls {
         this.source = source;
         this.random = source.random();
         source.keepEndsBehindStarts();
-        found();
+        setUpUsers();
     }
 
     /** Creates users and roles, and enables authentication. */
-    private void found() {
+    private void setUpUsers() {
         queued.add(addUser(ROOT));
         queued.add(grantRole(ROOT, ROOT));
         for (String role : List.of("reader", "writer", "mixed")) {

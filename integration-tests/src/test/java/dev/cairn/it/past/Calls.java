@@ -2,26 +2,16 @@ package dev.cairn.it.past;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
-import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Calls to one member, as root if authentication is enabled. Each attempt has its own connection. Stateless. */
@@ -34,44 +24,42 @@ final class Calls {
     private static final Set<Status.Code> REFUSALS =
             Set.of(Status.Code.FAILED_PRECONDITION, Status.Code.NOT_FOUND, Status.Code.OUT_OF_RANGE);
 
+    /** A request that went to a former leader is lost, and is repeated sooner than the server would give up. */
+    private static final Duration ATTEMPT_LIMIT = Duration.ofSeconds(3);
+
     private Calls() {}
 
     /** Repeats the calls until they succeed. */
-    static <T> T call(ServerProcess member, Function<Channel, T> calls) {
-        return call(member, Calls::login, calls);
+    static <T> T call(ServerProcess member, Function<StubClient, T> calls) {
+        return call(member, Calls::token, calls);
     }
 
-    /** @param login returns the headers of the calls */
-    static <T> T call(ServerProcess member, Function<Channel, Metadata> login, Function<Channel, T> calls) {
+    /** @param login returns the token for the calls, if they need one */
+    static <T> T call(
+            ServerProcess member, Function<StubClient, Optional<String>> login, Function<StubClient, T> calls) {
         AtomicReference<T> result = new AtomicReference<>();
         eventually(() -> {
-            ManagedChannel channel = NettyChannelBuilder.forTarget(member.target())
-                    .usePlaintext()
-                    .intercept(new TimeLimit())
-                    .build();
-            try {
-                ClientInterceptor headers = MetadataUtils.newAttachHeadersInterceptor(login.apply(channel));
-                result.set(calls.apply(ClientInterceptors.intercept(channel, headers)));
+            try (StubClient client = StubClient.of(member).withDeadline(ATTEMPT_LIMIT)) {
+                result.set(
+                        calls.apply(login.apply(client).map(client::withToken).orElse(client)));
             } catch (StatusRuntimeException e) {
                 throw new AssertionError(e.getMessage() + "\n" + member.logTail(), e);
-            } finally {
-                channel.shutdownNow();
             }
         });
         return Objects.requireNonNull(result.get());
     }
 
     /** Repeats a change until the cluster has made or refused it. An attempt that timed out may have made it. */
-    static void change(ServerProcess member, Function<Channel, ?> change) {
-        call(member, channel -> {
+    static void change(ServerProcess member, Consumer<StubClient> change) {
+        call(member, client -> {
             try {
-                return change.apply(channel);
+                change.accept(client);
             } catch (StatusRuntimeException e) {
                 if (!REFUSALS.contains(e.getStatus().getCode())) {
                     throw e;
                 }
-                return e;
             }
+            return client;
         });
     }
 
@@ -84,30 +72,15 @@ final class Calls {
                 .untilAsserted(assertion::run);
     }
 
-    /** Returns headers with a token of root; none if authentication is not enabled. */
-    static Metadata login(Channel channel) {
-        AuthenticateRequest login = AuthenticateRequest.newBuilder()
-                .setName(ROOT)
-                .setPassword(PASSWORD)
-                .build();
-        Metadata headers = new Metadata();
+    /** Logs in as root. There is no token if authentication is not enabled. */
+    static Optional<String> token(StubClient client) {
         try {
-            headers.put(
-                    Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
-                    AuthGrpc.newBlockingStub(channel).authenticate(login).getToken());
+            return Optional.of(client.logIn(ROOT, PASSWORD));
         } catch (StatusRuntimeException e) {
             if (!String.valueOf(e.getMessage()).contains("authentication is not enabled")) {
                 throw e;
             }
-        }
-        return headers;
-    }
-
-    /** A request that went to a former leader is lost, and is repeated sooner than the server would give up. */
-    private static final class TimeLimit implements ClientInterceptor {
-        @Override
-        public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-            return next.newCall(method, options.withDeadlineAfter(3, TimeUnit.SECONDS));
+            return Optional.empty();
         }
     }
 }

@@ -1,6 +1,9 @@
 package dev.cairn.it.past;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
@@ -10,16 +13,9 @@ import dev.cairn.proto.etcdserverpb.AuthRoleGetRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleListRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGetRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserListRequest;
-import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
-import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
-import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
@@ -42,43 +38,30 @@ record Content(
         Map<String, String> users,
         Map<String, List<Permission>> roles,
         Set<AlarmMember> alarms) {
-    private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
 
     static Content of(ServerProcess member) {
-        return Calls.call(member, channel -> {
-            long revision = revision(channel);
+        return Calls.call(member, client -> {
+            long revision = revision(client);
             return new Content(
-                    revision,
-                    keys(channel, revision),
-                    leases(channel),
-                    users(channel),
-                    roles(channel),
-                    alarms(channel));
+                    revision, keys(client, revision), leases(client), users(client), roles(client), alarms(client));
         });
     }
 
-    static long revision(Channel channel) {
-        return KVGrpc.newBlockingStub(channel)
-                .range(RangeRequest.newBuilder().setKey(ALL).build())
-                .getHeader()
-                .getRevision();
+    static long revision(StubClient client) {
+        return client.get("\0").getHeader().getRevision();
     }
 
-    static Set<AlarmMember> alarms(Channel channel) {
-        return Set.copyOf(MaintenanceGrpc.newBlockingStub(channel)
-                .alarm(AlarmRequest.getDefaultInstance())
-                .getAlarmsList());
+    static Set<AlarmMember> alarms(StubClient client) {
+        return Set.copyOf(
+                client.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList());
     }
 
-    private static List<List<KeyValue>> keys(Channel channel, long newest) {
+    private static List<List<KeyValue>> keys(StubClient client, long newest) {
         List<List<KeyValue>> keys = new ArrayList<>();
-        RangeRequest.Builder all =
-                RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setSerializable(true);
+        RangeRequest.Builder all = prefixOf("").setSerializable(true);
         try {
             for (long revision = newest; revision > 0; revision--) {
-                keys.add(KVGrpc.newBlockingStub(channel)
-                        .range(all.setRevision(revision).build())
-                        .getKvsList());
+                keys.add(client.get(all.setRevision(revision)).getKvsList());
             }
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() != Status.Code.OUT_OF_RANGE) {
@@ -88,17 +71,13 @@ record Content(
         return keys;
     }
 
-    private static Map<Long, String> leases(Channel channel) {
-        LeaseGrpc.LeaseBlockingStub stub = LeaseGrpc.newBlockingStub(channel);
+    private static Map<Long, String> leases(StubClient client) {
+
         Map<Long, String> leases = new TreeMap<>();
-        for (var lease :
-                stub.leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList()) {
-            LeaseTimeToLiveResponse found = stub.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                    .setID(lease.getID())
-                    .setKeys(true)
-                    .build());
+        for (long lease : client.leaseIds()) {
+            LeaseTimeToLiveResponse found = client.timeToLive(lease);
             leases.put(
-                    lease.getID(),
+                    lease,
                     found.getGrantedTTL() + " "
                             + found.getKeysList().stream()
                                     .map(ByteString::toStringUtf8)
@@ -108,26 +87,22 @@ record Content(
         return leases;
     }
 
-    private static Map<String, String> users(Channel channel) {
-        AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
+    private static Map<String, String> users(StubClient client) {
+        AuthGrpc.AuthBlockingStub auth = client.auth();
         Map<String, String> users = new TreeMap<>();
         for (String name :
                 auth.userList(AuthUserListRequest.getDefaultInstance()).getUsersList()) {
             List<String> roles = auth.userGet(
                             AuthUserGetRequest.newBuilder().setName(name).build())
                     .getRolesList();
-            users.put(name, roles + " " + login(auth, name));
+            users.put(name, roles + " " + login(client, name));
         }
         return users;
     }
 
-    private static String login(AuthGrpc.AuthBlockingStub auth, String name) {
+    private static String login(StubClient client, String name) {
         try {
-            AuthenticateRequest login = AuthenticateRequest.newBuilder()
-                    .setName(name)
-                    .setPassword(Calls.PASSWORD)
-                    .build();
-            return auth.authenticate(login).getToken().isEmpty() ? "no token" : "token";
+            return client.logIn(name, Calls.PASSWORD).isEmpty() ? "no token" : "token";
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() != Status.Code.FAILED_PRECONDITION) {
                 throw e;
@@ -136,8 +111,8 @@ record Content(
         }
     }
 
-    private static Map<String, List<Permission>> roles(Channel channel) {
-        AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
+    private static Map<String, List<Permission>> roles(StubClient client) {
+        AuthGrpc.AuthBlockingStub auth = client.auth();
         Map<String, List<Permission>> roles = new TreeMap<>();
         for (String name :
                 auth.roleList(AuthRoleListRequest.getDefaultInstance()).getRolesList()) {

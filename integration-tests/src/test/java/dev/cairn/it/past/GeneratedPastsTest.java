@@ -66,7 +66,7 @@ class GeneratedPastsTest {
     private void liveAndMove(long seed, Executor etcd) {
         Random random = new Random(new SplittableRandom(seed).nextLong());
         Past past = new Past(random);
-        try (OldCluster cluster = new OldCluster(directory, past.initialMember(), random)) {
+        try (OldCluster cluster = new OldCluster(directory, past.first(), random)) {
             etcd.execute(() -> past.live(cluster));
             if (cluster.release() == Release.V35_EARLY && cluster.nodes().size() > 1) {
                 // Members of that release move one at a time only if all users have this role.

@@ -34,7 +34,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldLeaveOutTheMembersThatARestoreHasKept() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(3);
+            cluster.bootstrap(3);
             cluster.writes().user();
             cluster.writes().keys(5);
             cluster.restore(cluster.saveSnapshot(), Release.V34, Release.V35_EARLY, 3, true);
@@ -54,7 +54,7 @@ class KnownPastsTest {
     @Tag("mixes")
     void shouldIgnoreLaxPeersFromTheFirstRestrictedUserUntilTheyHaveMoved() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(3);
+            cluster.bootstrap(3);
             List<Node> etcd = cluster.nodes().subList(0, 2);
             Node moved = cluster.nodes().get(2);
             Move.awaitSavedMembers(cluster, moved, cluster.awaitEqualMembers());
@@ -78,7 +78,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldKeepAMemberThatWasRemovedBeforeARestore() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(2);
+            cluster.bootstrap(2);
             cluster.remove(cluster.nodes().get(0));
             cluster.restore(cluster.saveSnapshot(), Release.V34, Release.V35_EARLY, 1, false);
 
@@ -91,7 +91,7 @@ class KnownPastsTest {
     void shouldMoveAClusterThat34HasBootstrapped() {
         try (OldCluster cluster = cluster(Release.V34)) {
             cluster.snapshotEvery(5);
-            cluster.found(1);
+            cluster.bootstrap(1);
             cluster.writes().keys(20);
             Move from34 = new Move(cluster);
             Move.assertRefused(cluster, cluster.nodes().get(0), "written by etcd 3.4 or older");
@@ -107,7 +107,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldRefuseFormerMembersUntilEtcdNoLongerListsThem() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(2);
+            cluster.bootstrap(2);
             cluster.restore(cluster.saveSnapshot(), Release.V34, Release.V35_EARLY, 1, true);
             cluster.upgrade(Release.V36);
             assertThat(cluster.awaitEqualMembers()).hasSize(3);
@@ -123,7 +123,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldKeepUrlsThatEtcd36HasOnlyInMemory() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(3);
+            cluster.bootstrap(3);
             cluster.changeUrls(cluster.nodes().get(0));
             cluster.upgrade(Release.V36);
             List<Member> members = cluster.awaitEqualMembers();
@@ -140,7 +140,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldRefuseUnfitFlagsBeforeTheImport() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(1);
+            cluster.bootstrap(1);
             Node learner = cluster.addLearner();
             Move.awaitSavedMembers(cluster, learner, cluster.awaitEqualMembers());
 
@@ -172,7 +172,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldSayWhatToDoIfEtcdHasSavedNothingYet() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(1);
+            cluster.bootstrap(1);
             Node learner = cluster.addLearner("--backend-batch-interval=1h");
             learner.process.kill();
 
@@ -187,7 +187,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldLeaveOutV2KeysOnlyIfTheFlagSaysSo() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(1);
+            cluster.bootstrap(1);
             cluster.writes().keys(5);
             Node node = cluster.nodes().get(0);
             Move.awaitSavedMembers(cluster, node, cluster.awaitEqualMembers());
@@ -215,7 +215,7 @@ class KnownPastsTest {
     @Tag("mixes")
     void shouldLeaveOutV2KeysOfALeaderOnlyIfTheFlagSaysSo() throws InterruptedException {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(1);
+            cluster.bootstrap(1);
             ServerProcess etcd = cluster.endpoint();
             etcd.kill();
             cluster.start(cluster.nodes(), "--enable-v2");
@@ -255,7 +255,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldMoveAV2StoreThatHasNoKeys() {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(1);
+            cluster.bootstrap(1);
             ServerProcess etcd = cluster.endpoint();
             etcd.kill();
             cluster.start(cluster.nodes(), "--enable-v2");
@@ -275,7 +275,7 @@ class KnownPastsTest {
     @MostlyWaits
     void shouldMoveADirectoryThatTheOldBackupCommandHasWritten() throws IOException {
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(1);
+            cluster.bootstrap(1);
             cluster.restartFromSnapshot(cluster.nodes());
             cluster.writes().keys(10);
             ServerProcess etcd = cluster.endpoint();
@@ -306,7 +306,7 @@ class KnownPastsTest {
     void shouldImportADatabaseThatEtcdHasReceivedButNotInstalled() {
         assumeTrue(succeeds("unshare -rm true"), "Skipped: there are no mount namespaces");
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(1);
+            cluster.bootstrap(1);
             Node node = cluster.addLearner();
             node.process.terminate(Calls.LIMIT);
             cluster.writes().keys(20);
@@ -332,7 +332,7 @@ class KnownPastsTest {
     void shouldRepairALogThatEtcdHasWrittenInPart() {
         assumeTrue(succeeds("prlimit --version"), "Skipped: there is no prlimit");
         try (OldCluster cluster = cluster(Release.V35_EARLY)) {
-            cluster.found(1);
+            cluster.bootstrap(1);
             cluster.writes().keys(20);
             Node node = cluster.nodes().get(0);
             Content content = Content.of(node.process);

@@ -7,7 +7,6 @@ import dev.cairn.it.past.OldCluster.Node;
 import dev.cairn.it.process.Command;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
-import io.grpc.Metadata;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -105,10 +105,10 @@ final class Move {
         // A member that catches up by a snapshot misses tokens, so each attempt gets a new one.
         long revision = Calls.call(
                 member.process,
-                channel -> {
-                    Metadata token = Calls.call(issuer.process, none -> new Metadata(), Calls::login);
+                client -> {
+                    Optional<String> token = Calls.call(issuer.process, none -> Optional.empty(), Calls::token);
                     // etcd does not wait for the entry of a token. It has applied that entry after a later login.
-                    Calls.login(channel);
+                    Calls.token(client);
                     return token;
                 },
                 Content::revision);

@@ -5,21 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Http;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
-import dev.cairn.proto.etcdserverpb.ClusterGrpc;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.MemberPromoteRequest;
 import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
 import dev.cairn.proto.etcdserverpb.MemberUpdateRequest;
 import dev.cairn.proto.etcdserverpb.MoveLeaderRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
-import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.WalReader;
@@ -52,6 +50,7 @@ final class OldCluster implements AutoCloseable {
 
     private final Path directory;
     private final Random random;
+    private final LocalCluster processes;
     private final List<Node> machines = new ArrayList<>();
     private final List<Node> nodes = new ArrayList<>();
     private Release release;
@@ -61,6 +60,7 @@ final class OldCluster implements AutoCloseable {
 
     OldCluster(Path directory, Release release, Random random) {
         this.directory = directory;
+        this.processes = LocalCluster.empty(directory);
         this.release = release;
         this.random = random;
     }
@@ -95,7 +95,7 @@ final class OldCluster implements AutoCloseable {
         snapshotCount = entries;
     }
 
-    void found(int size) {
+    void bootstrap(int size) {
         use(size);
         start(nodes, "--initial-cluster-state=new");
         awaitVersion();
@@ -111,10 +111,8 @@ final class OldCluster implements AutoCloseable {
     }
 
     private Node newMachine() {
-        String name = "m" + machines.size();
-        Node node = new Node(
-                name,
-                ServerProcess.prepare(release.server(), directory.resolve(name)).reserve());
+        int number = processes.prepare(release.server());
+        Node node = new Node("m" + number, processes.member(number));
         machines.add(node);
         return node;
     }
@@ -152,11 +150,7 @@ final class OldCluster implements AutoCloseable {
         which.forEach(node -> node.process.kill());
         start(which, "--snapshot-count=1");
         // The first snapshot may lack the last entries, whose commit a killed etcd has not written yet.
-        long committed = Calls.call(
-                endpoint(),
-                channel -> MaintenanceGrpc.newBlockingStub(channel)
-                        .status(StatusRequest.getDefaultInstance())
-                        .getRaftIndex());
+        long committed = Calls.call(endpoint(), client -> client.status().getRaftIndex());
         for (Node node : which) {
             Calls.eventually(() -> {
                 // The list of alarms goes through the log.
@@ -184,7 +178,7 @@ final class OldCluster implements AutoCloseable {
                 .addPeerURLs(peerUrl)
                 .setIsLearner(learner)
                 .build();
-        Calls.change(endpoint(), channel -> ClusterGrpc.newBlockingStub(channel).memberAdd(request));
+        Calls.change(endpoint(), client -> client.cluster().memberAdd(request));
     }
 
     void promote(Node node) {
@@ -193,9 +187,7 @@ final class OldCluster implements AutoCloseable {
                 MemberPromoteRequest.newBuilder().setID(id).build();
         Calls.eventually(() -> {
             // Followers of old releases forward a promotion without its token.
-            Calls.change(
-                    leader().process,
-                    channel -> ClusterGrpc.newBlockingStub(channel).memberPromote(request));
+            Calls.change(leader().process, client -> client.cluster().memberPromote(request));
             assertThat(members(endpoint())).anyMatch(member -> member.id() == id && !member.learner());
         });
         node.learner = false;
@@ -211,7 +203,7 @@ final class OldCluster implements AutoCloseable {
 
     void remove(long id) {
         MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
-        Calls.change(endpoint(), channel -> ClusterGrpc.newBlockingStub(channel).memberRemove(request));
+        Calls.change(endpoint(), client -> client.cluster().memberRemove(request));
     }
 
     /** Gives a voter other ports for peers and clients. The cluster must have a quorum without it. */
@@ -227,7 +219,7 @@ final class OldCluster implements AutoCloseable {
                 .setID(id(node))
                 .addPeerURLs(node.process.peerUrl())
                 .build();
-        Calls.change(endpoint(), channel -> ClusterGrpc.newBlockingStub(channel).memberUpdate(request));
+        Calls.change(endpoint(), client -> client.cluster().memberUpdate(request));
     }
 
     void forceNewCluster(Node survivor) {
@@ -241,9 +233,9 @@ final class OldCluster implements AutoCloseable {
     }
 
     Path saveSnapshot() {
-        ByteString content = Calls.call(endpoint(), channel -> {
+        ByteString content = Calls.call(endpoint(), client -> {
             List<ByteString> parts = new ArrayList<>();
-            MaintenanceGrpc.newBlockingStub(channel)
+            client.maintenance()
                     .snapshot(SnapshotRequest.getDefaultInstance())
                     .forEachRemaining(part -> parts.add(part.getBlob()));
             return ByteString.copyFrom(parts);
@@ -375,9 +367,7 @@ final class OldCluster implements AutoCloseable {
         if (leads(leaving)) {
             MoveLeaderRequest request =
                     MoveLeaderRequest.newBuilder().setTargetID(id(successor)).build();
-            Calls.change(
-                    leaving.process,
-                    channel -> MaintenanceGrpc.newBlockingStub(channel).moveLeader(request));
+            Calls.change(leaving.process, client -> client.maintenance().moveLeader(request));
         }
     }
 
@@ -389,6 +379,6 @@ final class OldCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        machines.forEach(node -> node.process.close());
+        processes.close();
     }
 }

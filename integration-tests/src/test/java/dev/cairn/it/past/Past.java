@@ -45,7 +45,7 @@ final class Past {
         }
     }
 
-    Release initialMember() {
+    Release first() {
         return releases.get(0);
     }
 
@@ -54,8 +54,8 @@ final class Past {
             int snapshotCount = any(List.of(3, 20, OldCluster.NO_SNAPSHOTS));
             story.add(release + " with --snapshot-count=" + snapshotCount);
             cluster.snapshotEvery(snapshotCount);
-            if (release == initialMember()) {
-                cluster.found(any(List.of(1, 3, 3)));
+            if (release == first()) {
+                cluster.bootstrap(any(List.of(1, 3, 3)));
             } else {
                 cluster.upgrade(release);
             }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.raft.message.MessageType;
@@ -41,24 +40,24 @@ class PeerWireTest {
             List<String> keys = new ArrayList<>();
             put(etcd, keys, "before");
 
-            Group group = add(etcd, raw, "");
+            MemberIds ids = add(etcd, raw, "");
             put(etcd, keys, "together");
             awaiting(etcd, raw, () -> assertThat(raw.committedKeys()).isEqualTo(keys));
-            awaiting(etcd, raw, () -> assertThat(raw.leader()).isEqualTo(group.etcd()));
+            awaiting(etcd, raw, () -> assertThat(raw.leader()).isEqualTo(ids.etcd()));
             awaiting(
                     etcd,
                     raw,
                     () -> assertThat(raw.hasReceived(MessageType.APP, MessageType.HEARTBEAT))
                             .isTrue());
-            awaiting(etcd, raw, () -> assertThat(raw.isActive(group.etcd())).isTrue());
-            awaiting(etcd, raw, () -> assertThat(raw.hasProbed(group.etcd())).isTrue());
+            awaiting(etcd, raw, () -> assertThat(raw.isActive(ids.etcd())).isTrue());
+            awaiting(etcd, raw, () -> assertThat(raw.hasProbed(ids.etcd())).isTrue());
             for (int i = 0; i < 20; i++) {
                 put(etcd, keys, "following-" + i);
             }
             awaiting(etcd, raw, () -> assertThat(raw.committedKeys()).isEqualTo(keys));
 
-            run(etcd, "move-leader", Long.toHexString(group.raw()));
-            awaiting(etcd, raw, () -> assertThat(raw.leader()).isEqualTo(group.raw()));
+            run(etcd, "move-leader", Long.toHexString(ids.raw()));
+            awaiting(etcd, raw, () -> assertThat(raw.leader()).isEqualTo(ids.raw()));
             for (int i = 0; i < 20; i++) {
                 put(etcd, keys, "leading-" + i);
             }
@@ -69,13 +68,13 @@ class PeerWireTest {
             assertThat(raw.hasReceived(MessageType.PROP, MessageType.APP_RESP, MessageType.READ_INDEX))
                     .isTrue();
 
-            raw.transferLeader(group.raw(), group.etcd());
-            awaiting(etcd, raw, () -> assertThat(raw.leader()).isEqualTo(group.etcd()));
+            raw.transferLeader(ids.raw(), ids.etcd());
+            awaiting(etcd, raw, () -> assertThat(raw.leader()).isEqualTo(ids.etcd()));
             put(etcd, keys, "back");
             awaiting(etcd, raw, () -> assertThat(raw.committedKeys()).isEqualTo(keys));
 
             // The cluster rejects this as unhealthy until its members have been connected for a few seconds.
-            awaiting(etcd, raw, () -> run(etcd, "member", "remove", Long.toHexString(group.raw())));
+            awaiting(etcd, raw, () -> run(etcd, "member", "remove", Long.toHexString(ids.raw())));
             awaiting(etcd, raw, () -> assertThat(raw.isRemoved()).isTrue());
             put(etcd, keys, "alone");
             assertThat(raw.troubles()).isEmpty();
@@ -92,7 +91,7 @@ class PeerWireTest {
                 put(etcd, keys, "long-ago-" + i);
             }
 
-            Group group = add(etcd, raw, "--learner");
+            MemberIds ids = add(etcd, raw, "--learner");
             awaiting(etcd, raw, () -> assertThat(raw.snapshotIndex()).isGreaterThan(100));
             ByteBuffer database = ByteBuffer.wrap(raw.database()).order(ByteOrder.LITTLE_ENDIAN);
             assertThat(database.capacity()).isPositive();
@@ -108,7 +107,7 @@ class PeerWireTest {
 
             put(etcd, keys, "after");
             awaiting(etcd, raw, () -> assertThat(raw.committedKeys()).contains("after"));
-            awaiting(etcd, raw, () -> run(etcd, "member", "promote", Long.toHexString(group.raw())));
+            awaiting(etcd, raw, () -> run(etcd, "member", "promote", Long.toHexString(ids.raw())));
             put(etcd, keys, "promoted");
             awaiting(etcd, raw, () -> assertThat(raw.committedKeys()).contains("promoted"));
             assertThat(raw.troubles()).isEmpty();
@@ -116,9 +115,9 @@ class PeerWireTest {
     }
 
     /** The member IDs. */
-    private record Group(long etcd, long raw) {}
+    private record MemberIds(long etcd, long raw) {}
 
-    private static Group add(ServerProcess etcd, RawMember raw, String option) {
+    private static MemberIds add(ServerProcess etcd, RawMember raw, String option) {
         List<String> arguments = new ArrayList<>(List.of("member", "add", "raw", "--peer-urls=" + raw.url()));
         if (!option.isEmpty()) {
             arguments.add(option);
@@ -132,7 +131,7 @@ class PeerWireTest {
         long real = header.get("member_id").getAsBigInteger().longValue();
         long own = added.getAsJsonObject("member").get("ID").getAsBigInteger().longValue();
         raw.join(own, cluster, real, etcd.peerUrl());
-        return new Group(real, own);
+        return new MemberIds(real, own);
     }
 
     private static void put(ServerProcess etcd, List<String> keys, String key) {
@@ -141,7 +140,7 @@ class PeerWireTest {
     }
 
     private static String run(ServerProcess etcd, String... arguments) {
-        return Command.run(Command.etcdctl(etcd, arguments), LIMIT).success();
+        return etcd.ctl(arguments).success();
     }
 
     private static void awaiting(ServerProcess etcd, RawMember raw, ThrowingRunnable condition) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -15,7 +14,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -55,8 +53,7 @@ class RaftEndpointsTest {
         try (ServerProcess etcd = ServerProcess.start(Programs.real("etcd"), directory);
                 RawMember raw = new RawMember()) {
             JsonObject header = JsonParser.parseString(
-                            Command.run(Command.etcdctl(etcd, "get", "x", "-w", "json"), Duration.ofSeconds(30))
-                                    .success())
+                            etcd.ctl("get", "x", "-w", "json").success())
                     .getAsJsonObject()
                     .getAsJsonObject("header");
             long cluster = header.get("cluster_id").getAsBigInteger().longValue();

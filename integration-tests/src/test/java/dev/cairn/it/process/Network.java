@@ -36,6 +36,7 @@ public final class Network implements AutoCloseable {
     private final String subnet;
     private final int machines;
     private final List<String> namespaces = new ArrayList<>();
+    private int placed;
     private boolean bridged;
     private boolean delays;
 
@@ -115,6 +116,11 @@ public final class Network implements AutoCloseable {
         run("tc -n " + namespaces.get(from) + " filter add dev eth0 parent 1: protocol ip u32 match ip dst " + host(to)
                 + "/32 flowid 1:20");
         join(from, to);
+    }
+
+    /** Lets a server run on the first machine that has none yet. */
+    public void place(ServerProcess server) {
+        server.on(this, placed++);
     }
 
     /** The address of a machine. */

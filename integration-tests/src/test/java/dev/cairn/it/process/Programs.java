@@ -13,8 +13,10 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.opentest4j.TestAbortedException;
 
 /**
  * Locates the programs under test and those to compare with. Thread-safe.
@@ -78,6 +80,11 @@ public final class Programs {
         return builder;
     }
 
+    /** The server of the real etcd. */
+    public static Path real() {
+        return real("etcd");
+    }
+
     /** A program of the real etcd: {@code etcd}, {@code etcdctl}, {@code common.test} and so on. */
     public static Path real(String name) {
         return executable(directory("build", name).resolve(name));
@@ -123,7 +130,7 @@ public final class Programs {
             return directory;
         }
         assumeTrue(
-                hasGo(),
+                onPath("go").isPresent(),
                 "Skipped: real etcd is built from its Go modules, and Go is not on the PATH; -Dcairn.oracle.bin= may name"
                         + " a directory that has it ready");
         // Another test process may start the same build concurrently.
@@ -144,8 +151,19 @@ public final class Programs {
         }
     }
 
-    private static boolean hasGo() {
+    /** Finds a program on the PATH. */
+    public static Optional<Path> onPath(String name) {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-                .anyMatch(directory -> !directory.isEmpty() && Files.isExecutable(Path.of(directory, "go")));
+                .filter(directory -> !directory.isEmpty())
+                .map(directory -> Path.of(directory, name))
+                .filter(Files::isExecutable)
+                .findFirst();
+    }
+
+    /** Finds a program on the PATH, or skips the test with a message that names the package to install. */
+    public static Path installed(String name, String source) {
+        return onPath(name)
+                .orElseThrow(
+                        () -> new TestAbortedException("Skipped: " + name + " is not on the PATH; it is in " + source));
     }
 }

@@ -36,12 +36,14 @@ import org.jspecify.annotations.Nullable;
 public final class ServerProcess implements AutoCloseable {
     private static final String READY = "ready to serve client requests";
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
+    private static final Duration TOOL_LIMIT = Duration.ofMinutes(2);
     private static final int LOG_LINES_MAX = 200;
 
     private Path binary;
     private final Path directory;
     private List<String> flags;
     private List<String> peerTls = List.of();
+    private List<String> clientTls = List.of();
     private List<String> launcher = List.of();
     private Map<String, String> variables = Map.of();
     private String host = "127.0.0.1";
@@ -95,6 +97,11 @@ public final class ServerProcess implements AutoCloseable {
         return this;
     }
 
+    /** The options of the JVM for the next starts. They replace all {@linkplain #withVariables variables}. */
+    public ServerProcess withJavaOptions(String options) {
+        return withVariables(Map.of("CAIRN_JAVA_OPTS", options));
+    }
+
     /** The program of the next starts, with the same data and ports. */
     public ServerProcess withProgram(Path program) {
         binary = program;
@@ -112,7 +119,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /** Runs the server on a machine of this network. */
-    public ServerProcess on(Network network, int machine) {
+    ServerProcess on(Network network, int machine) {
         launcher = network.launcher(machine);
         host = network.host(machine);
         return this;
@@ -133,6 +140,17 @@ public final class ServerProcess implements AutoCloseable {
     public ServerProcess withPeerTls(List<String> tlsFlags) {
         peerTls = List.copyOf(tlsFlags);
         return this;
+    }
+
+    /** Uses TLS for clients, with these flags for every start. */
+    public ServerProcess withClientTls(List<String> tlsFlags) {
+        clientTls = List.copyOf(tlsFlags);
+        return this;
+    }
+
+    /** Runs etcdctl against this server. */
+    public Command.Result ctl(String... arguments) {
+        return Command.run(Command.etcdctl(this, arguments), TOOL_LIMIT);
     }
 
     /** Enables the control of fail points at {@link #controlUrl}, from the next start on. */
@@ -178,6 +196,7 @@ public final class ServerProcess implements AutoCloseable {
                 "--initial-advertise-peer-urls=" + peerUrl(),
                 "--initial-cluster=default=" + peerUrl()));
         command.addAll(peerTls);
+        command.addAll(clientTls);
         command.addAll(flags);
         ProcessBuilder builder = Programs.builder(command).redirectErrorStream(true);
         builder.environment().putAll(variables);
@@ -323,7 +342,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     public String clientUrl() {
-        return "http://" + host + ":" + clientPort;
+        return (clientTls.isEmpty() ? "http" : "https") + "://" + target();
     }
 
     /** The URL for other members. */

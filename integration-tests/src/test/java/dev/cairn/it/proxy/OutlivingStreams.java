@@ -74,12 +74,12 @@ final class OutlivingStreams {
         WatchRequest cancel = WatchRequest.newBuilder()
                 .setCancelRequest(WatchCancelRequest.getDefaultInstance())
                 .build();
-        var call = new OpenCall<>(user, WatchGrpc.getWatchMethod(), create, OutlivingStreams::describe);
+        var call = new CallTranscript<>(user, WatchGrpc.getWatchMethod(), create, OutlivingStreams::describe);
         assertThat(call.next()).contains("created").doesNotContain("canceled");
         return () -> {
             put(key, "later");
             String first = call.next();
-            if (OpenCall.isEnd(first) || first.contains("canceled")) {
+            if (CallTranscript.isEnd(first) || first.contains("canceled")) {
                 return List.of(first);
             }
             return List.of(first, progress ? call.ask(ask) : "", call.ask(cancel), call.ask(create));
@@ -99,7 +99,7 @@ final class OutlivingStreams {
                     .build());
         }
         var renewal = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
-        var call = new OpenCall<>(
+        var call = new CallTranscript<>(
                 user, LeaseGrpc.getLeaseKeepAliveMethod(), renewal, renewed -> "TTL " + renewed.getTTL());
         assertThat(call.next()).isEqualTo("TTL 600");
         return () -> List.of(call.ask(renewal));
@@ -111,7 +111,7 @@ final class OutlivingStreams {
         put(name + "/1", "first");
         put(name + "/2", "successor");
         var request = LeaderRequest.newBuilder().setName(bytes(name)).build();
-        var call = new OpenCall<>(
+        var call = new CallTranscript<>(
                 user,
                 ElectionGrpc.getObserveMethod(),
                 request,
@@ -123,7 +123,7 @@ final class OutlivingStreams {
             put(name + "/1", "later");
             String proclaimed = call.next();
             delete(name + "/1");
-            return OpenCall.isEnd(proclaimed) ? List.of(proclaimed) : List.of(proclaimed, call.next());
+            return CallTranscript.isEnd(proclaimed) ? List.of(proclaimed) : List.of(proclaimed, call.next());
         };
     }
 
@@ -131,7 +131,8 @@ final class OutlivingStreams {
         String name = prefix + "lock";
         var request =
                 LockRequest.newBuilder().setName(bytes(name)).setLease(grant()).build();
-        return behindHolder(name, () -> new OpenCall<>(user, LockGrpc.getLockMethod(), request, won -> "won")::next);
+        return behindHolder(
+                name, () -> new CallTranscript<>(user, LockGrpc.getLockMethod(), request, won -> "won")::next);
     }
 
     Callable<List<String>> campaign() throws Exception {
@@ -141,7 +142,7 @@ final class OutlivingStreams {
                 .setLease(grant())
                 .build();
         return behindHolder(
-                name, () -> new OpenCall<>(user, ElectionGrpc.getCampaignMethod(), request, won -> "won")::next);
+                name, () -> new CallTranscript<>(user, ElectionGrpc.getCampaignMethod(), request, won -> "won")::next);
     }
 
     /** @param contend starts the call, and returns the wait for its outcome */
@@ -168,15 +169,15 @@ final class OutlivingStreams {
 
     /** Reads the keys below the name, which must be more than the connections buffer. */
     Callable<List<String>> rangeStream(String name) throws InterruptedException {
-        return paused(new OpenCall<>(user, KVGrpc.getRangeStreamMethod(), below(name), chunk -> "chunk"));
+        return paused(new CallTranscript<>(user, KVGrpc.getRangeStreamMethod(), below(name), chunk -> "chunk"));
     }
 
     Callable<List<String>> snapshot() throws InterruptedException {
-        return paused(new OpenCall<>(
+        return paused(new CallTranscript<>(
                 user, MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), chunk -> "chunk"));
     }
 
-    private static Callable<List<String>> paused(OpenCall<?, ?> call) throws InterruptedException {
+    private static Callable<List<String>> paused(CallTranscript<?, ?> call) throws InterruptedException {
         assertThat(call.next()).isEqualTo("chunk");
         return () -> List.of(call.end());
     }

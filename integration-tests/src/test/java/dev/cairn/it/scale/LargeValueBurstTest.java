@@ -1,9 +1,11 @@
 package dev.cairn.it.scale;
 
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -50,16 +52,16 @@ class LargeValueBurstTest {
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "true, true"})
     void shouldApplyEverySmallWrite(boolean ours, boolean slowDisks) throws InterruptedException {
-        Path server = ours ? Group.ours() : Group.real();
+        Path server = ours ? ours() : real();
         Consumer<ServerProcess> sized = member -> member.withVariables(Map.of(
                 "CAIRN_JAVA_OPTS", "-XX:MaxRAM=1g", "GOFAIL_FAILPOINTS", slowDisks ? "walBeforeSync=sleep(500)" : ""));
-        try (Group group = Group.bootstrap(
+        try (LocalCluster cluster = LocalCluster.bootstrap(
                 directory, List.of("--quota-backend-bytes=8000000000"), sized, server, server, server)) {
-            group.makeLeader(0);
+            cluster.makeLeader(0);
             // Small writes have connections of their own, so that they wait only inside the members.
             List<ManagedChannel> channels = IntStream.of(1, 2, 1, 2)
                     .mapToObj(member -> NettyChannelBuilder.forTarget(
-                                    group.member(member).target())
+                                    cluster.member(member).target())
                             .usePlaintext()
                             .build())
                     .toList();
@@ -68,7 +70,7 @@ class LargeValueBurstTest {
             } finally {
                 channels.forEach(ManagedChannel::shutdownNow);
             }
-            long applied = group.ctlUntilDone(0, "get", "--prefix", "small/", "--keys-only")
+            long applied = cluster.ctlUntilDone(0, "get", "--prefix", "small/", "--keys-only")
                     .lines()
                     .filter(line -> !line.isEmpty())
                     .count();

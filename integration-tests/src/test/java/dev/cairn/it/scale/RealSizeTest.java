@@ -1,10 +1,10 @@
 package dev.cairn.it.scale;
 
-import static dev.cairn.it.cluster.Group.ours;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
@@ -58,8 +58,7 @@ class RealSizeTest {
     private static final int UPDATES_PER_SECOND = 100;
     private static final int UPDATES_IN_FLIGHT_MAX = 500;
     private static final String QUOTA = "--quota-backend-bytes=" + (8L << 30);
-    private static final Consumer<ServerProcess> MEMORY =
-            member -> member.withVariables(Map.of("CAIRN_JAVA_OPTS", "-XX:MaxRAM=4g"));
+    private static final Consumer<ServerProcess> MEMORY = member -> member.withJavaOptions("-XX:MaxRAM=4g");
     private static final Duration LIMIT = Duration.ofMinutes(15);
 
     @TempDir
@@ -83,33 +82,33 @@ class RealSizeTest {
 
     @Test
     void shouldDisturbNoWatchAndNoLock() {
-        try (Group group = Group.bootstrap(directory, List.of(QUOTA), MEMORY, ours(), ours(), ours())) {
-            group.makeLeader(0);
-            fill(connect(group.member(0)));
-            group.makeLeader(0);
-            done("filling " + group.ctlUntilDone(0, "endpoint", "status").split(", ", -1)[4]);
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(QUOTA), MEMORY, ours(), ours(), ours())) {
+            cluster.makeLeader(0);
+            fill(connect(cluster.member(0)));
+            cluster.makeLeader(0);
+            done("filling " + cluster.ctlUntilDone(0, "endpoint", "status").split(", ", -1)[4]);
 
-            watches.add(PodWatch.open(connect(group.member(1))));
-            watches.add(PodWatch.open(connect(group.member(2))));
-            Command holder = start(group.member(1), "lock", "job");
+            watches.add(PodWatch.open(connect(cluster.member(1))));
+            watches.add(PodWatch.open(connect(cluster.member(2))));
+            Command holder = start(cluster.member(1), "lock", "job");
             holder.awaitLines(1, LIMIT);
-            Command waiter = start(group.member(2), "lock", "job", "echo", "locked");
-            await().atMost(LIMIT).until(() -> lockKeys(group).size() == 2);
-            List<String> queue = lockKeys(group);
-            Channel writer = connect(group.member(1));
+            Command waiter = start(cluster.member(2), "lock", "job", "echo", "locked");
+            await().atMost(LIMIT).until(() -> lockKeys(cluster).size() == 2);
+            List<String> queue = lockKeys(cluster);
+            Channel writer = connect(cluster.member(1));
             var unused = load.scheduleAtFixedRate(
                     () -> update(writer), 0, 1_000_000 / UPDATES_PER_SECOND, TimeUnit.MICROSECONDS);
 
-            int joined = join(group);
+            int joined = join(cluster);
             done("joining");
-            deleteEvents(group);
+            deleteEvents(cluster);
             done("deleting and compacting");
             for (int member = 0; member <= joined; member++) {
-                operate(group.member(member), "defrag");
+                operate(cluster.member(member), "defrag");
             }
             done("defragmenting");
-            group.makeLeader(0);
-            group.member(0).kill();
+            cluster.makeLeader(0);
+            cluster.member(0).kill();
             int before = acknowledged.size();
             await().atMost(LIMIT).until(() -> acknowledged.size() > before + 5 * UPDATES_PER_SECOND);
             done("losing the leader");
@@ -120,10 +119,10 @@ class RealSizeTest {
                 await().atMost(LIMIT).until(() -> watch.end() != null || watch.hasReceived(acknowledged));
                 assertThat(watch.end()).isNull();
             }
-            assertThat(lockKeys(group)).isEqualTo(queue);
+            assertThat(lockKeys(cluster)).isEqualTo(queue);
             holder.stop(LIMIT);
             assertThat(waiter.await(LIMIT).success()).contains("locked");
-            assertThat(group.member(joined).log()).containsOnlyOnce("applied snapshot");
+            assertThat(cluster.member(joined).log()).containsOnlyOnce("applied snapshot");
         }
     }
 
@@ -175,29 +174,29 @@ class RealSizeTest {
                 });
     }
 
-    private static int join(Group group) {
-        int number = group.prepare(ours());
-        ServerProcess member = group.member(number);
+    private static int join(LocalCluster cluster) {
+        int number = cluster.prepare(ours());
+        ServerProcess member = cluster.member(number);
         MEMORY.accept(member);
-        group.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + member.peerUrl());
-        assertThat(member.withFlags(group.flags(number, "existing", QUOTA)).tryStart(LIMIT))
+        cluster.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + member.peerUrl());
+        assertThat(member.withFlags(cluster.flags(number, "existing", QUOTA)).tryStart(LIMIT))
                 .isNull();
-        group.changeUntilDone("member", "promote", group.id(number));
+        cluster.changeUntilDone("member", "promote", cluster.id(number));
         return number;
     }
 
-    private void deleteEvents(Group group) {
+    private void deleteEvents(LocalCluster cluster) {
         // On a small machine the deletion may outlast the timeout of its request.
-        group.ctlUntilDone(0, "del", "--prefix", KubernetesObjects.EVENTS);
-        long revision = KVGrpc.newBlockingStub(connect(group.member(0)))
+        cluster.ctlUntilDone(0, "del", "--prefix", KubernetesObjects.EVENTS);
+        long revision = KVGrpc.newBlockingStub(connect(cluster.member(0)))
                 .put(KubernetesObjects.pod(0))
                 .getHeader()
                 .getRevision();
-        operate(group.member(0), "compact", Long.toString(revision));
+        operate(cluster.member(0), "compact", Long.toString(revision));
     }
 
-    private static List<String> lockKeys(Group group) {
-        return group.ctlUntilDone(1, "get", "--prefix", "job/", "--keys-only")
+    private static List<String> lockKeys(LocalCluster cluster) {
+        return cluster.ctlUntilDone(1, "get", "--prefix", "job/", "--keys-only")
                 .lines()
                 .filter(line -> !line.isEmpty())
                 .toList();

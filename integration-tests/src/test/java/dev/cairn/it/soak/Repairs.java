@@ -2,8 +2,6 @@ package dev.cairn.it.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
-import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
 import java.util.Arrays;
 import java.util.List;
@@ -15,13 +13,13 @@ final class Repairs {
     private static final List<Integer> PAUSE_SECONDS = List.of(0, 10, 30, 90, 270);
 
     private final SoakClient operator;
-    private final long[] ids = new long[Members.COUNT];
-    private final int[] counts = new int[Members.COUNT];
-    private final long[] lastNanos = new long[Members.COUNT];
+    private final long[] ids = new long[SoakCluster.COUNT];
+    private final int[] counts = new int[SoakCluster.COUNT];
+    private final long[] lastNanos = new long[SoakCluster.COUNT];
 
     Repairs(SoakClient operator) {
         this.operator = operator;
-        Arrays.setAll(ids, member -> status(member).getHeader().getMemberId());
+        Arrays.setAll(ids, member -> operator.at(member).status().getHeader().getMemberId());
         Arrays.fill(lastNanos, System.nanoTime());
     }
 
@@ -32,7 +30,7 @@ final class Repairs {
 
     /** Checks that the member votes under a new ID, and notes it. */
     void checkRepaired(int member) {
-        StatusResponse status = status(member);
+        StatusResponse status = operator.at(member).status();
         assertThat(status.getHeader().getMemberId()).isNotEqualTo(ids[member]);
         assertThat(status.getIsLearner()).as("still a learner").isFalse();
         ids[member] = status.getHeader().getMemberId();
@@ -43,13 +41,9 @@ final class Repairs {
     /** Checks that neither the scrub nor a comparison of hashes has taken a healthy member for damaged. */
     void checkNoOthers() {
         for (int member = 0; member < ids.length; member++) {
-            assertThat(status(member).getHeader().getMemberId())
+            assertThat(operator.at(member).status().getHeader().getMemberId())
                     .as("the ID of m%d", member)
                     .isEqualTo(ids[member]);
         }
-    }
-
-    private StatusResponse status(int member) {
-        return MaintenanceGrpc.newBlockingStub(operator.at(member)).status(StatusRequest.getDefaultInstance());
     }
 }

@@ -6,9 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.it.operations.FileDamage;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.HashKVRequest;
 import dev.cairn.proto.etcdserverpb.HashKVResponse;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +43,7 @@ final class Soak implements AutoCloseable {
 
     private static final List<Fault> LOSSES = List.of(Fault.DAMAGE_STORE, Fault.DAMAGE_LOG, Fault.EMPTY_DISK);
 
-    private final Members members;
+    private final SoakCluster members;
     private final SplittableRandom random;
     private final Observations seen = new Observations();
     private final History history = new History();
@@ -62,17 +60,19 @@ final class Soak implements AutoCloseable {
     private int rounds;
     private volatile boolean working;
 
-    Soak(Members members, long seed) {
+    Soak(SoakCluster members, long seed) {
         this.members = members;
         random = new SplittableRandom(seed);
         operator = new SoakClient(members, seen, random.split());
         List<String> many = Stream.concat(Stream.of(Workloads.HOT), Workloads.RARE_KEYS.stream())
                 .toList();
-        for (int i = 0; i < Members.COUNT; i++) {
-            streams.add(new SoakWatchers("the stream at m" + i, members.connect(i), many, seen, events -> {}));
+        for (int i = 0; i < SoakCluster.COUNT; i++) {
+            streams.add(
+                    new SoakWatchers("the stream at m" + i, members.connect(i).connection(), many, seen, events -> {}));
         }
-        streams.add(new SoakWatchers("the history", members.connect(1), List.of("/"), seen, history::add));
-        slowStream = new SoakWatchers("the slow stream", members.connect(SURVIVOR), List.of("/"), seen, events -> {});
+        streams.add(new SoakWatchers("the history", members.connect(1).connection(), List.of("/"), seen, history::add));
+        slowStream = new SoakWatchers(
+                "the slow stream", members.connect(SURVIVOR).connection(), List.of("/"), seen, events -> {});
         streams.add(slowStream);
         workloads.prepare(operator);
         repairs = new Repairs(operator);
@@ -132,8 +132,8 @@ final class Soak implements AutoCloseable {
 
     /** Returns the fault that has occurred: a member that may not repair itself again yet is only killed. */
     private Fault suffer(Fault wanted) {
-        int member = random.nextInt(Members.COUNT);
-        int other = (member + 1 + random.nextInt(Members.COUNT - 1)) % Members.COUNT;
+        int member = random.nextInt(SoakCluster.COUNT);
+        int other = (member + 1 + random.nextInt(SoakCluster.COUNT - 1)) % SoakCluster.COUNT;
         int victim = member == SURVIVOR ? other : member;
         ServerProcess mortal = members.process(victim);
         Fault fault = LOSSES.contains(wanted) && !repairs.isAllowed(victim) ? Fault.KILL : wanted;
@@ -142,7 +142,9 @@ final class Soak implements AutoCloseable {
             case NONE -> {}
             case KILL, DAMAGE_LOG, EMPTY_DISK -> mortal.kill();
             case TERMINATE ->
-                assertThat(mortal.terminate(Members.LIMIT)).as(mortal::logTail).isEqualTo(143);
+                assertThat(mortal.terminate(SoakCluster.LIMIT))
+                        .as(mortal::logTail)
+                        .isEqualTo(143);
             case PAUSE -> members.process(member).signal("STOP");
             case ISOLATE -> members.network.isolate(member);
             case CUT_ONE_WAY -> members.network.cut(member, other);
@@ -179,7 +181,7 @@ final class Soak implements AutoCloseable {
         eventually(
                 "the end of all leases that are not renewed",
                 () -> assertThat(workloads.haveLeasesEnded(operator)).isTrue());
-        for (int i = 0; i < Members.COUNT; i++) {
+        for (int i = 0; i < SoakCluster.COUNT; i++) {
             int member = i;
             eventually("a read at m" + i, () -> operator.list(operator.at(member), Workloads.HOT, 0));
         }
@@ -188,7 +190,7 @@ final class Soak implements AutoCloseable {
         streams.forEach(stream -> eventually("all events", () -> stream.checkComplete(history, checked, revision)));
         eventually(
                 "equal hashes",
-                () -> assertThat(IntStream.range(0, Members.COUNT)
+                () -> assertThat(IntStream.range(0, SoakCluster.COUNT)
                                 .mapToObj(member -> hash(member, revision))
                                 .distinct())
                         .hasSize(1));
@@ -201,14 +203,13 @@ final class Soak implements AutoCloseable {
     }
 
     private String hash(int member, long revision) {
-        HashKVResponse response = MaintenanceGrpc.newBlockingStub(operator.at(member))
-                .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
+        HashKVResponse response = operator.at(member).hashKv(revision);
         return response.getHash() + " after the compaction at " + response.getCompactRevision();
     }
 
     private void eventually(String what, Runnable check) {
         await(what)
-                .atMost(Members.LIMIT)
+                .atMost(SoakCluster.LIMIT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(200))
                 .pollInSameThread()

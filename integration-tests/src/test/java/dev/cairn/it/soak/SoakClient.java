@@ -1,31 +1,26 @@
 package dev.cairn.it.soak;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.it.kit.KvRequests.putOf;
 import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.proto.etcdserverpb.Compare;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
-import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -43,29 +38,29 @@ final class SoakClient {
     final SplittableRandom random;
     final Observations seen;
 
-    private final Members members;
+    private final SoakCluster members;
 
-    SoakClient(Members members, Observations seen, SplittableRandom random) {
+    SoakClient(SoakCluster members, Observations seen, SplittableRandom random) {
         this.members = members;
         this.seen = seen;
         this.random = random;
     }
 
     /** The connection to any member. */
-    Channel any() {
-        return at(random.nextInt(Members.COUNT));
+    StubClient any() {
+        return at(random.nextInt(SoakCluster.COUNT));
     }
 
     /** The connection to a member. A call on it that is not answered in time is a finding. */
-    Channel at(int member) {
-        ManagedChannel channel = members.channel(member);
-        channel.resetConnectBackoff();
-        return ClientInterceptors.intercept(channel, new ClientInterceptor() {
+    StubClient at(int member) {
+        StubClient client = members.client(member);
+        client.connection().resetConnectBackoff();
+        return client.withInterceptor(new ClientInterceptor() {
             @Override
             public <Q, R> ClientCall<Q, R> interceptCall(
                     MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
                 seen.count(method.getBareMethodName());
-                return next.newCall(method, options.withDeadlineAfter(Members.LIMIT));
+                return next.newCall(method, options);
             }
         });
     }
@@ -96,7 +91,7 @@ final class SoakClient {
     /** Repeats a step until it succeeds. */
     void insist(String what, Runnable step) {
         await(what)
-                .atMost(Members.LIMIT.multipliedBy(2))
+                .atMost(SoakCluster.LIMIT.multipliedBy(2))
                 .pollDelay(Duration.ZERO)
                 .pollInSameThread()
                 .until(() -> attempt(step));
@@ -108,7 +103,7 @@ final class SoakClient {
      */
     void awaitCopy() {
         await("the copy of a defragmentation")
-                .atMost(Members.LIMIT)
+                .atMost(SoakCluster.LIMIT)
                 .pollInterval(Duration.ofMillis(2))
                 .pollInSameThread()
                 .until(members::isCopying);
@@ -123,17 +118,8 @@ final class SoakClient {
     }
 
     void put(String key, int length, long lease) {
-        PutRequest request = PutRequest.newBuilder()
-                .setKey(bytes(key))
-                .setValue(value(length))
-                .setLease(lease)
-                .build();
-        long revision = seen.ordered(
-                        () -> KVGrpc.newBlockingStub(any()).put(request),
-                        put -> put.getHeader().getRevision())
-                .getHeader()
-                .getRevision();
-        claimWritten(request, revision);
+        PutRequest.Builder put = putOf(key, value(length)).setLease(lease);
+        claimWritten(put.build(), seen.ordered(() -> any().put(put), Long::longValue));
     }
 
     private void claimWritten(PutRequest put, long revision) {
@@ -152,15 +138,10 @@ final class SoakClient {
                         .setTarget(Compare.CompareTarget.MOD)
                         .setModRevision(guard));
         for (String key : keys) {
-            request.addSuccess(RequestOp.newBuilder()
-                    .setRequestPut(PutRequest.newBuilder()
-                            .setKey(bytes(key))
-                            .setValue(value(length))
-                            .setLease(lease)));
+            request.addSuccessBuilder().setRequestPut(putOf(key, value(length)).setLease(lease));
         }
-        TxnResponse response = seen.ordered(
-                () -> KVGrpc.newBlockingStub(any()).txn(request.build()),
-                txn -> txn.getHeader().getRevision());
+        TxnResponse response =
+                seen.ordered(() -> any().txn(request), txn -> txn.getHeader().getRevision());
         long revision = response.getHeader().getRevision();
         boolean succeeded = response.getSucceeded();
         if (succeeded) {
@@ -175,12 +156,9 @@ final class SoakClient {
     }
 
     void delete(String prefix) {
-        DeleteRangeRequest request = DeleteRangeRequest.newBuilder()
-                .setKey(bytes(prefix))
-                .setRangeEnd(bytes(History.endOf(prefix)))
-                .build();
+
         DeleteRangeResponse response = seen.ordered(
-                () -> KVGrpc.newBlockingStub(any()).deleteRange(request),
+                () -> any().delete(prefix, History.endOf(prefix)),
                 deletion -> deletion.getHeader().getRevision());
         long revision = response.getHeader().getRevision();
         seen.claim(history -> {
@@ -196,14 +174,10 @@ final class SoakClient {
     }
 
     /** A linearizable read of the first keys with the prefix; of all, for a limit of 0. */
-    RangeResponse list(Channel member, String prefix, int limit) {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(bytes(prefix))
-                .setRangeEnd(bytes(History.endOf(prefix)))
-                .setLimit(limit)
-                .build();
+    RangeResponse list(StubClient member, String prefix, int limit) {
+
         RangeResponse response = seen.ordered(
-                () -> KVGrpc.newBlockingStub(member).range(request),
+                () -> member.get(prefixOf(prefix).setLimit(limit)),
                 range -> range.getHeader().getRevision());
         long revision = response.getHeader().getRevision();
         long count = response.getCount();
@@ -223,20 +197,14 @@ final class SoakClient {
 
     /** The caller chooses the ID, so that it knows the lease even if the call fails. */
     void grant(long lease, long seconds) {
-        var ignored = LeaseGrpc.newBlockingStub(any())
-                .leaseGrant(LeaseGrantRequest.newBuilder()
-                        .setID(lease)
-                        .setTTL(seconds)
-                        .build());
+        any().grant(lease, seconds);
     }
 
     /** Makes sure that the lease does not exist. */
     void revoke(long lease) {
         insist("a revocation", () -> {
             try {
-                var ignored = LeaseGrpc.newBlockingStub(any())
-                        .leaseRevoke(
-                                LeaseRevokeRequest.newBuilder().setID(lease).build());
+                any().revoke(lease);
             } catch (StatusRuntimeException e) {
                 if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
                     throw e;
@@ -248,7 +216,7 @@ final class SoakClient {
     /** Returns the seconds that the lease has; 0 if it has ended. */
     long renew(long lease) {
         ClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call =
-                any().newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
+                any().stub(channel -> channel.newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT));
         return ClientCalls.blockingUnaryCall(
                         call, LeaseKeepAliveRequest.newBuilder().setID(lease).build())
                 .getTTL();

@@ -45,9 +45,9 @@ class SoakTest {
         long seed = Seed.choose();
         DeclaredCores cores = DeclaredCores.draw(seed);
         System.out.println("soak: " + Seed.replay(seed) + ", " + cores.count() + " cores, files in " + directory);
-        try (Network network = Network.of(Members.COUNT);
-                Members members = new Members(network, directory, cores)) {
-            members.start();
+        try (Network network = Network.of(SoakCluster.COUNT);
+                SoakCluster members = new SoakCluster(network, directory, cores)) {
+
             try (Soak soak = new Soak(members, seed)) {
                 run(soak, new Footprint(members.process(Soak.SURVIVOR).pid()));
             }

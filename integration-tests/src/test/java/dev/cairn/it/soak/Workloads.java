@@ -10,10 +10,7 @@ import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.DefragmentRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.proto.v3lockpb.LockGrpc;
@@ -91,7 +88,8 @@ final class Workloads {
                 .setPrefix(bytes(LIMITED))
                 .setMaxKeys(QUOTA_KEYS)
                 .build();
-        client.insist("the quota", () -> AdminGrpc.newBlockingStub(client.any()).quotaSet(quota));
+        client.insist(
+                "the quota", () -> client.any().stub(AdminGrpc::newBlockingStub).quotaSet(quota));
         client.grant(RENEWED_LEASE, RENEWED_LEASE_SECONDS);
         client.put(RENEWED, 16, RENEWED_LEASE);
     }
@@ -113,10 +111,7 @@ final class Workloads {
 
     /** Whether all leases that are not renewed have ended, with their keys. */
     boolean haveLeasesEnded(SoakClient client) {
-        return LeaseGrpc.newBlockingStub(client.any())
-                        .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
-                        .getLeasesList()
-                        .stream()
+        return client.any().leases().leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList().stream()
                         .noneMatch(lease -> shortLeases.contains(lease.getID()))
                 && client.list(client.any(), LEASED, 1).getCount() == 0;
     }
@@ -208,7 +203,8 @@ final class Workloads {
         long lease = lastLease.incrementAndGet();
         try {
             client.grant(lease, LONG_LEASE_SECONDS);
-            ByteString key = LockGrpc.newBlockingStub(client.any())
+            ByteString key = client.any()
+                    .stub(LockGrpc::newBlockingStub)
                     .lock(LockRequest.newBuilder()
                             .setName(bytes(LOCK))
                             .setLease(lease)
@@ -219,7 +215,8 @@ final class Workloads {
                             .map(KeyValue::getKey))
                     .as("the holder of the lock")
                     .contains(key);
-            var ignored = LockGrpc.newBlockingStub(client.any())
+            var ignored = client.any()
+                    .stub(LockGrpc::newBlockingStub)
                     .unlock(UnlockRequest.newBuilder().setKey(key).build());
         } finally {
             client.revoke(lease);
@@ -239,7 +236,8 @@ final class Workloads {
         long revision = compactable;
         if (revision > 1 && client.random.nextBoolean()) {
             compactable = 0;
-            var ignored = KVGrpc.newBlockingStub(client.any())
+            var ignored = client.any()
+                    .kv()
                     .compact(CompactionRequest.newBuilder()
                             .setRevision(revision)
                             .setPhysical(client.random.nextBoolean())
@@ -250,8 +248,7 @@ final class Workloads {
     /** Now and then, and all the time around a large deletion. */
     private void defragment(SoakClient client) {
         if (deletingBulk || client.random.nextInt(2000) == 0) {
-            var ignored =
-                    MaintenanceGrpc.newBlockingStub(client.any()).defragment(DefragmentRequest.getDefaultInstance());
+            var ignored = client.any().maintenance().defragment(DefragmentRequest.getDefaultInstance());
         }
     }
 
@@ -260,7 +257,8 @@ final class Workloads {
             return;
         }
         List<ByteString> pieces = new ArrayList<>();
-        MaintenanceGrpc.newBlockingStub(client.any())
+        client.any()
+                .maintenance()
                 .snapshot(SnapshotRequest.getDefaultInstance())
                 .forEachRemaining(response -> pieces.add(response.getBlob()));
         ByteString file = ByteString.copyFrom(pieces);

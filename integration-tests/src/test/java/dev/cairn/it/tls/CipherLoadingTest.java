@@ -6,7 +6,6 @@ import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -32,7 +31,7 @@ class CipherLoadingTest {
         try (ServerProcess server =
                 ServerProcess.prepare(Programs.ours(), directory).reserve()) {
             server.withFlags(TlsDuel.secured(server, "--auto-tls").toArray(String[]::new))
-                    .withVariables(Map.of("CAIRN_JAVA_OPTS", option))
+                    .withJavaOptions(option)
                     .start();
             assertThat(TlsDuel.status("--insecure", TlsDuel.url(server) + "/version"))
                     .isEqualTo("200");

@@ -1,5 +1,7 @@
 package dev.cairn.it.tls;
 
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -7,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import dev.cairn.client.EtcdClient;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -48,8 +49,7 @@ class DialersTest {
         expired.write(file("ca.crt"));
         Authority.write(expired.issue("member", "127.0.0.1"), file("server.crt"), file("server.key"));
         String url = "https://127.0.0.1:" + Ports.next();
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.real(), directory).reserve()) {
+        try (ServerProcess server = ServerProcess.prepare(real(), directory).reserve()) {
             withTls(server, url, "").start();
             try (EtcdClient client = EtcdClient.builder()
                     .endpoints(url)
@@ -80,7 +80,7 @@ class DialersTest {
         try {
             Command.Result result = Command.start(
                             List.of(
-                                    Group.ours().toString(),
+                                    ours().toString(),
                                     "--listen-client-urls=" + client,
                                     "--advertise-client-urls=" + client,
                                     "--listen-peer-urls=" + peer,
@@ -103,12 +103,11 @@ class DialersTest {
         Authority.write(new Authority("former").nameless(), file("proxy.crt"), file("proxy.key"));
         String url = "https://127.0.0.1:" + Ports.next();
         String address = "127.0.0.1:" + Ports.next();
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.real(), directory).reserve()) {
+        try (ServerProcess server = ServerProcess.prepare(real(), directory).reserve()) {
             withTls(server, url, file("ca.crt").toString()).start();
             Command proxy = Command.start(
                     List.of(
-                            Group.ours().toString(),
+                            ours().toString(),
                             "grpc-proxy",
                             "start",
                             "--listen-addr=" + address,

@@ -103,7 +103,7 @@ class NamesAndKeysDuelTest {
 
     private List<String> flags(ServerProcess server) {
         // The groups that etcd has too.
-        server.withVariables(Map.of("CAIRN_JAVA_OPTS", "-Djdk.tls.namedGroups=x25519,secp256r1,secp384r1,secp521r1"));
+        server.withJavaOptions("-Djdk.tls.namedGroups=x25519,secp256r1,secp384r1,secp521r1");
         String peer = server.peerUrl().replace("http:", "https:");
         List<String> flags = TlsDuel.secured(
                 server,

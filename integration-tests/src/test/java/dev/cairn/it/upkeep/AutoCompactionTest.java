@@ -3,6 +3,7 @@ package dev.cairn.it.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
@@ -31,24 +32,24 @@ class AutoCompactionTest {
         String flag = "--auto-compaction-retention=" + RETENTION.toSeconds() + "s";
         try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"), flag);
                 ServerProcess real = ServerProcess.start(Programs.real("etcd"), directory.resolve("real"), flag);
-                Client one = new Client(ours);
-                Client two = new Client(real)) {
-            List<Client> clients = List.of(one, two);
-            for (Client client : clients) {
+                StubClient one = StubClient.of(ours);
+                StubClient two = StubClient.of(real)) {
+            List<StubClient> clients = List.of(one, two);
+            for (StubClient client : clients) {
                 for (int i = 2; i <= REVISION_BEFORE; i++) {
-                    client.put("key", "value" + i, 0);
+                    client.put("key", "value" + i);
                 }
                 assertThat(client.hashKv(0).getCompactRevision()).isLessThan(REVISION_BEFORE);
             }
-            for (Client client : clients) {
+            for (StubClient client : clients) {
                 await().atMost(RETENTION.multipliedBy(4))
                         .untilAsserted(() -> assertThat(client.hashKv(0).getCompactRevision())
                                 .isEqualTo(REVISION_BEFORE));
             }
             // Without new writes there is nothing to compact, so the digests can be compared.
             List<Integer> hashes = new ArrayList<>();
-            for (Client client : clients) {
-                client.put("later", "value", 0);
+            for (StubClient client : clients) {
+                client.put("later", "value");
                 assertThat(client.hashKv(0).getCompactRevision()).isEqualTo(REVISION_BEFORE);
                 hashes.add(client.hashKv(REVISION_BEFORE + 1).getHash());
             }

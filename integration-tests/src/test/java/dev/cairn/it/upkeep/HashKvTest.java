@@ -3,6 +3,7 @@ package dev.cairn.it.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -49,8 +50,8 @@ class HashKvTest {
     void shouldEqualEtcd(long seed) {
         try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"));
                 ServerProcess real = ServerProcess.start(Programs.real("etcd"), directory.resolve("real"));
-                Client one = new Client(ours);
-                Client two = new Client(real)) {
+                StubClient one = StubClient.of(ours);
+                StubClient two = StubClient.of(real)) {
             Random random = new Random(seed);
             long current = 1;
             long compacted = 0;
@@ -58,8 +59,8 @@ class HashKvTest {
                 int writes = random.nextInt(WRITES);
                 for (int i = 0; i < writes; i++) {
                     TxnRequest request = write(random);
-                    TxnResponse response = one.kv.txn(request);
-                    assertThat(two.kv.txn(request).getHeader().getRevision())
+                    TxnResponse response = one.kv().txn(request);
+                    assertThat(two.kv().txn(request).getHeader().getRevision())
                             .as("seed %d", seed)
                             .isEqualTo(response.getHeader().getRevision());
                     current = response.getHeader().getRevision();
@@ -76,14 +77,15 @@ class HashKvTest {
         }
     }
 
-    private static void compare(long seed, Random random, Client one, Client two, long current, long compacted) {
+    private static void compare(
+            long seed, Random random, StubClient one, StubClient two, long current, long compacted) {
         TreeSet<Long> revisions =
                 new TreeSet<>(List.of(0L, current, current + 1, compacted, compacted - 1, compacted + 1));
         for (int i = 0; i < 12; i++) {
             revisions.add(1 + (long) random.nextInt((int) current));
         }
         for (long revision : revisions) {
-            Function<Client, List<Object>> ask = client -> {
+            Function<StubClient, List<Object>> ask = client -> {
                 List<Object> fields = new ArrayList<>();
                 try {
                     HashKVResponse hash = client.hashKv(revision);

@@ -6,6 +6,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
@@ -159,12 +160,15 @@ class PeerPortTest {
 
     private Map<Integer, String> responses(ServerProcess server, List<Question> questions) throws Exception {
         server.awaitStorageVersion();
-        try (Client client = new Client(server)) {
+        try (StubClient client = StubClient.of(server)) {
             for (int i = 1; i <= 7; i++) {
-                client.put("key" + i % 3, "value" + i, 0);
+                client.put("key" + i % 3, "value" + i);
             }
-            client.leases.leaseGrant(
-                    LeaseGrantRequest.newBuilder().setID(LEASE_ID).setTTL(5000).build());
+            client.leases()
+                    .leaseGrant(LeaseGrantRequest.newBuilder()
+                            .setID(LEASE_ID)
+                            .setTTL(5000)
+                            .build());
             client.put("leased", "value", LEASE_ID);
             client.compact(6);
         }

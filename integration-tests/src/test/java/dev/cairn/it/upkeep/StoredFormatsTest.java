@@ -56,7 +56,7 @@ class StoredFormatsTest {
     }
 
     private static String ctl(ServerProcess server, String... arguments) {
-        return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+        return server.ctl(arguments).success();
     }
 
     @ParameterizedTest
@@ -155,8 +155,7 @@ class StoredFormatsTest {
             for (int revision = 0; revision < 40; revision++) {
                 ctl(server, "put", "compact_rev_key", Long.toString(Long.MAX_VALUE - revision));
             }
-            assertThat(Command.run(Command.etcdctl(server, "put", "compact_other", "x".repeat(2000)), LIMIT)
-                            .err())
+            assertThat(server.ctl("put", "compact_other", "x".repeat(2000)).err())
                     .contains("quota");
         }
     }

@@ -1,9 +1,9 @@
 package dev.cairn.it.v2;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.cluster.Group;
-import dev.cairn.it.process.Programs;
+import dev.cairn.it.kit.LocalCluster;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
@@ -28,19 +28,19 @@ class KeysAccessTest {
 
     @Test
     void shouldServeUsersWhatTheyMayReadAndWrite() throws Exception {
-        try (Group group = Group.bootstrap(directory, List.of(), Group.ours())) {
-            String url = group.member(0).clientUrl();
+        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+            String url = cluster.member(0).clientUrl();
             V2Client client = new V2Client(url);
-            group.ctlUntilDone(0, "put", "ready", "1");
+            cluster.ctlUntilDone(0, "put", "ready", "1");
             client.put("/own/a", "value=1");
             client.put("/other/a", "value=1");
-            group.ctlUntilDone(0, "user", "add", "root:r");
-            group.ctlUntilDone(0, "user", "grant-role", "root", "root");
-            group.ctlUntilDone(0, "role", "add", "own");
-            group.ctlUntilDone(0, "role", "grant-permission", "own", "readwrite", "--prefix", "/_cairn/v2/keys/own/");
-            group.ctlUntilDone(0, "user", "add", "al:p");
-            group.ctlUntilDone(0, "user", "grant-role", "al", "own");
-            group.ctlUntilDone(0, "auth", "enable");
+            cluster.ctlUntilDone(0, "user", "add", "root:r");
+            cluster.ctlUntilDone(0, "user", "grant-role", "root", "root");
+            cluster.ctlUntilDone(0, "role", "add", "own");
+            cluster.ctlUntilDone(0, "role", "grant-permission", "own", "readwrite", "--prefix", "/_cairn/v2/keys/own/");
+            cluster.ctlUntilDone(0, "user", "add", "al:p");
+            cluster.ctlUntilDone(0, "user", "grant-role", "al", "own");
+            cluster.ctlUntilDone(0, "auth", "enable");
             for (String nobody : List.of("", "al:wrong", "unknown:p")) {
                 assertThat(status(url, nobody, "GET", "/own/a", "")).as(nobody).isEqualTo(401);
                 assertThat(status(url, nobody, "PUT", "/own/a", "value=2"))
@@ -77,7 +77,7 @@ class KeysAccessTest {
 
     @Test
     void shouldNotServeKeysWhenV2IsDisabled() {
-        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory, "--enable-v2=false")) {
+        try (ServerProcess server = ServerProcess.start(ours(), directory, "--enable-v2=false")) {
             assertThat(new V2Client(server.clientUrl()).get("/a").status()).isEqualTo(404);
         }
     }

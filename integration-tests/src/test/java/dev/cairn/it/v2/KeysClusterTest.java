@@ -1,12 +1,13 @@
 package dev.cairn.it.v2;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,25 +31,25 @@ class KeysClusterTest {
     private static final int ROUNDS = 40;
 
     /** Shared by the tests that leave all members running. They use different keys. */
-    private static Group group;
+    private static LocalCluster cluster;
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        group = three(directory);
-        group.awaitLeader();
+        cluster = three(directory);
+        cluster.awaitLeader();
     }
 
     @AfterAll
     static void stop() {
-        group.close();
+        cluster.close();
     }
 
-    private static Group three(Path directory) {
-        return Group.bootstrap(directory, List.of(), Group.ours(), Group.ours(), Group.ours());
+    private static LocalCluster three(Path directory) {
+        return LocalCluster.bootstrap(directory, ours(), ours(), ours());
     }
 
-    private static V2Client client(Group group, int member) {
-        return new V2Client(group.member(member).clientUrl());
+    private static V2Client client(LocalCluster cluster, int member) {
+        return new V2Client(cluster.member(member).clientUrl());
     }
 
     private interface Work {
@@ -61,7 +62,7 @@ class KeysClusterTest {
             List<Future<?>> all = new ArrayList<>();
             for (int i = 0; i < CLIENTS; i++) {
                 int number = i;
-                all.add(clients.submit(() -> work.run(client(group, number % 3), number)));
+                all.add(clients.submit(() -> work.run(client(cluster, number % 3), number)));
             }
             for (Future<?> one : all) {
                 one.get(200, TimeUnit.SECONDS);
@@ -77,7 +78,7 @@ class KeysClusterTest {
 
     @Test
     void shouldLoseNoUpdateUnderConcurrentCompareAndSwap() throws Exception {
-        assertThat(client(group, 0).put("/counter", "value=0").status()).isEqualTo(201);
+        assertThat(client(cluster, 0).put("/counter", "value=0").status()).isEqualTo(201);
         byMany((client, number) -> {
             for (int done = 0; done < ROUNDS; ) {
                 JsonObject now = node(client.get("/counter?quorum=" + (number % 2 == 0)));
@@ -95,7 +96,7 @@ class KeysClusterTest {
                 done += response.status() == 200 ? 1 : 0;
             }
         });
-        assertThat(node(client(group, 0).get("/counter?quorum=true"))
+        assertThat(node(client(cluster, 0).get("/counter?quorum=true"))
                         .get("value")
                         .getAsInt())
                 .isEqualTo(CLIENTS * ROUNDS);
@@ -104,7 +105,7 @@ class KeysClusterTest {
     @Test
     void shouldReportTheNodeThatEachConcurrentWriteHasReplaced() throws Exception {
         List<String> forms = List.of("value=%d", "prevExist=true&value=%d&ttl=900", "refresh=true&ttl=90%d");
-        JsonObject before = node(client(group, 0).put("/shared", "value=0"));
+        JsonObject before = node(client(cluster, 0).put("/shared", "value=0"));
         Map<Long, V2Client.Response> responses = new ConcurrentSkipListMap<>();
         byMany((client, number) -> {
             for (int i = 0; i < 9; i++) {
@@ -126,7 +127,7 @@ class KeysClusterTest {
             before = node(response);
             boolean refresh = event.get("action").getAsString().equals("set") && before.has("ttl");
             if (!refresh) {
-                V2Client.Wait wait = client(group, 1).await("/shared?wait=true&waitIndex=" + response.index());
+                V2Client.Wait wait = client(cluster, 1).await("/shared?wait=true&waitIndex=" + response.index());
                 assertThat(wait.body().get(60, TimeUnit.SECONDS).strip())
                         .isEqualTo(response.body().strip());
             }
@@ -146,7 +147,7 @@ class KeysClusterTest {
                 last = name;
             }
         });
-        JsonObject queue = node(client(group, 1).get("/queue?quorum=true&sorted=true"));
+        JsonObject queue = node(client(cluster, 1).get("/queue?quorum=true&sorted=true"));
         assertThat(queue.getAsJsonArray("nodes")).hasSize(CLIENTS * (ROUNDS / 2));
         long created = 0;
         for (JsonElement one : queue.getAsJsonArray("nodes")) {
@@ -179,7 +180,7 @@ class KeysClusterTest {
 
     @Test
     void shouldCompleteAWaitAfterTheLeaderIsKilled(@TempDir Path directory) throws Exception {
-        try (Group own = three(directory)) {
+        try (LocalCluster own = three(directory)) {
             own.ctlUntilDone(0, "put", "ready", "1");
             int leader = own.awaitLeader();
             int waiting = (leader + 1) % 3;

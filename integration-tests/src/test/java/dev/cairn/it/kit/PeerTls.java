@@ -1,18 +1,25 @@
-package dev.cairn.it.cluster;
+package dev.cairn.it.kit;
 
 import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 
-/** The TLS settings of connections between members. */
-enum PeerTls {
+/** The TLS settings of connections between members, as the setup of a {@link LocalCluster}. */
+public enum PeerTls implements Consumer<ServerProcess> {
     NONE,
     /** Each member creates its own certificate, and none are verified. */
     AUTO,
     /** Certificates of one CA, for both sides of a connection. */
     FILES;
 
-    List<String> flags() {
+    @Override
+    public void accept(ServerProcess member) {
+        member.withPeerTls(flags());
+    }
+
+    public List<String> flags() {
         if (this == NONE) {
             return List.of();
         }

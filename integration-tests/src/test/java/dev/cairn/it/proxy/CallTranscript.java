@@ -14,13 +14,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** A call whose responses and status are read one at a time, as texts to compare. Confined to one thread. */
-final class OpenCall<Q, R> {
+final class CallTranscript<Q, R> {
     private static final String END = "end: ";
 
     private final ClientCall<Q, R> call;
     private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
 
-    OpenCall(Channel channel, MethodDescriptor<Q, R> method, Q first, Function<R, String> describe) {
+    CallTranscript(Channel channel, MethodDescriptor<Q, R> method, Q first, Function<R, String> describe) {
         call = channel.newCall(method, CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
