@@ -16,6 +16,7 @@ import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.testing.Ports;
+import dev.cairn.testing.TcpRelay;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
@@ -193,22 +194,22 @@ class PeerTransportTest {
     void shouldReconnectAfterACut() throws IOException {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B);
-                Link toA = new Link(a.port());
-                Link toB = new Link(b.port())) {
+                TcpRelay toA = new TcpRelay(a.port());
+                TcpRelay toB = new TcpRelay(b.port())) {
             a.transport.addPeer(B, List.of(toB.url()));
             b.transport.addPeer(A, List.of(toA.url()));
             awaitStreams(a, b);
 
-            toA.cut();
-            toB.cut();
+            toA.refuse();
+            toB.refuse();
             awaiting().until(() -> !a.isActive(B) && !b.isActive(A) && detached(a, B));
             // Ignore reports about messages that were in flight.
             a.unreachable.clear();
             a.transport.send(List.of(heartbeat(77)));
             awaiting().untilAsserted(() -> assertThat(a.unreachable).contains(B));
 
-            toA.mend();
-            toB.mend();
+            toA.heal();
+            toB.heal();
             awaiting().until(() -> a.isActive(B) && b.isActive(A));
             awaitStreams(a, b);
             assertThat(b.received).noneMatch(message -> message.commit() == 77);
@@ -257,18 +258,18 @@ class PeerTransportTest {
     void shouldCloseConnectionsWithoutTraffic() throws IOException {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B);
-                Link toA = new Link(a.port());
-                Link toB = new Link(b.port())) {
+                TcpRelay toA = new TcpRelay(a.port());
+                TcpRelay toB = new TcpRelay(b.port())) {
             a.transport.addPeer(B, List.of(toB.url()));
             b.transport.addPeer(A, List.of(toA.url()));
             awaitStreams(a, b);
 
-            toA.silence();
-            toB.silence();
+            toA.discard();
+            toB.discard();
             awaiting().until(() -> !a.isActive(B) && !b.isActive(A));
 
-            toA.mend();
-            toB.mend();
+            toA.heal();
+            toB.heal();
             awaiting().until(() -> a.isActive(B) && b.isActive(A));
             awaitStreams(a, b);
         }
@@ -729,14 +730,14 @@ class PeerTransportTest {
     void shouldReportASnapshotThatBreaksOff() throws IOException {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B);
-                Link toB = new Link(b.port())) {
+                TcpRelay toB = new TcpRelay(b.port())) {
             a.transport.addPeer(B, List.of(toB.url()));
             b.transport.addPeer(A, List.of(a.url()));
             awaitStreams(a, b);
             TestSource source = new TestSource(snapshot(9), new Endless());
             a.transport.sendSnapshot(source);
             awaiting().until(() -> b.snapshotsUnderWay.get() == 1);
-            toB.cut();
+            toB.refuse();
 
             awaiting().untilAsserted(() -> assertThat(a.snapshotReports).containsExactly(false));
             awaiting().untilAsserted(() -> assertThat(b.sinkCalls).containsExactly("abort"));

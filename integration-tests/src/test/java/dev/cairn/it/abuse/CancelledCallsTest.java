@@ -1,21 +1,20 @@
 package dev.cairn.it.abuse;
 
-import static dev.cairn.testing.history.Messages.bytes;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.LiveHeap;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.testing.Ports;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,7 +45,7 @@ class CancelledCallsTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
     private ServerProcess server;
-    private ManagedChannel channel;
+    private StubClient client;
 
     @TempDir
     Path directory;
@@ -60,8 +59,8 @@ class CancelledCallsTest {
                         "--strict-reconfig-check=false")
                 .withJavaOptions("-Xmx100m");
         server.start();
-        channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
-        ClusterGrpc.newBlockingStub(channel)
+        client = StubClient.of(server);
+        client.cluster()
                 .memberAdd(MemberAddRequest.newBuilder()
                         .addPeerURLs("http://127.0.0.1:" + Ports.next())
                         .build());
@@ -69,18 +68,18 @@ class CancelledCallsTest {
 
     @AfterEach
     void stop() {
-        channel.shutdownNow();
+        client.close();
         server.close();
     }
 
     @Test
     void shouldReleaseTheRequestsOfCancelledCallsThatWaitForAQuorum() {
         startWithoutQuorum(100);
-        KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(channel);
+        KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(client.channel());
         List<Future<?>> calls = new ArrayList<>();
         for (int i = 0; i < CALLS; i++) {
-            calls.add(kv.range(RangeRequest.newBuilder().setKey(bytes("k")).build()));
-            calls.add(kv.put(PutRequest.newBuilder().setKey(bytes("k")).build()));
+            calls.add(kv.range(rangeOf("k").build()));
+            calls.add(client.putAsync(putOf("k", "")));
         }
         await().atMost(LIMIT).untilAsserted(() -> assertThat(requests()).allMatch(count -> count >= CALLS));
 
@@ -96,11 +95,8 @@ class CancelledCallsTest {
         RangeRequest large = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFrom(new byte[LONG_BYTES]))
                 .build();
-        KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(channel);
-        RangeRequest get = RangeRequest.newBuilder()
-                .setKey(bytes("k"))
-                .setSerializable(true)
-                .build();
+        KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(client.channel());
+        RangeRequest get = rangeOf("k").setSerializable(true).build();
         kv.range(get).get();
         long idle = liveRanges();
         List<Future<?>> calls = List.of(kv.range(large), kv.range(large), kv.range(large));

@@ -5,21 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.DeclaredCores;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.Seed;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -32,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,7 +59,7 @@ class IllBehavedClientsTest {
     Path directory;
 
     private ServerProcess server;
-    private ManagedChannel channel;
+    private StubClient polite;
     private String token = "";
     private Duration waitMax = Duration.ofSeconds(1);
 
@@ -83,14 +74,14 @@ class IllBehavedClientsTest {
                         "--listen-metrics-urls=http://127.0.0.1:" + metricsPort)
                 .withJavaOptions("-Xmx128m " + DeclaredCores.draw(seed).javaOption());
         server.start();
-        channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
+        polite = StubClient.of(server);
         server.ctl("user", "add", "root:secret").success();
         server.ctl("auth", "enable").success();
     }
 
     @AfterEach
     void stop() {
-        channel.shutdownNow();
+        polite.close();
         server.close();
     }
 
@@ -177,35 +168,15 @@ class IllBehavedClientsTest {
     /** The wrong password makes the member compute a hash, which it skips for a known one. */
     private void politeCalls(String when, int valueBytes) {
 
-        AuthGrpc.AuthBlockingStub auth =
-                AuthGrpc.newBlockingStub(channel).withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS);
-        AuthenticateRequest.Builder login = AuthenticateRequest.newBuilder().setName("root");
-        timed(
-                "a login " + when,
-                () -> token =
-                        auth.authenticate(login.setPassword("secret").build()).getToken());
+        timed("a login " + when, () -> token = polite.logIn("root", "secret"));
         timed(
                 "a wrong login " + when,
-                () -> assertThatThrownBy(() ->
-                                auth.authenticate(login.setPassword("wrong").build()))
+                () -> assertThatThrownBy(() -> polite.logIn("root", "wrong"))
                         .hasMessageContaining("authentication failed"));
-        Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-                .withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS);
-        ByteString key = ByteString.copyFromUtf8(valueBytes > 1000 ? "large" : "small");
-        timed(
-                "a put " + when,
-                () -> kv.put(PutRequest.newBuilder()
-                        .setKey(key)
-                        .setValue(ByteString.copyFrom(new byte[valueBytes]))
-                        .build()));
-        timed(
-                "a get " + when,
-                () -> assertThat(kv.range(RangeRequest.newBuilder().setKey(key).build())
-                                .getCount())
-                        .isOne());
+        StubClient root = polite.withToken(token);
+        String key = valueBytes > 1000 ? "large" : "small";
+        timed("a put " + when, () -> root.put(key, ByteString.copyFrom(new byte[valueBytes])));
+        timed("a get " + when, () -> assertThat(root.get(key).getCount()).isOne());
         timed("a probe on a new connection " + when, () -> assertThat(probe()).contains(" 200 "));
     }
 

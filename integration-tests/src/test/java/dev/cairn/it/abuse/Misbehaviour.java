@@ -7,13 +7,13 @@ import static dev.cairn.it.abuse.Wire.END_STREAM;
 import static dev.cairn.it.abuse.Wire.FRAME_BYTES;
 import static dev.cairn.it.abuse.Wire.PING;
 import static dev.cairn.it.abuse.Wire.SETTINGS;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -98,10 +98,7 @@ enum Misbehaviour {
     }),
     MANY_WATCHERS(2, false, (wire, random) -> {
         ByteString key = ByteString.copyFromUtf8("k".repeat(random.nextBoolean() ? 1 : 2000));
-        byte[] create = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
-                .build()
-                .toByteArray();
+        byte[] create = watchOf(WatchCreateRequest.newBuilder().setKey(key)).toByteArray();
         wire.reading().http2().frame(SETTINGS, 0, 0, new byte[] {0, 4, 0x7f, 0, 0, 0});
         repeat(key.size() == 1 ? 1000 : 100, () -> {
             wire.call("Watch/Watch", END_HEADERS);
@@ -127,10 +124,7 @@ enum Misbehaviour {
                     "KV/Range", "KV/Put", "Maintenance/Hash", "Maintenance/Snapshot", "Lease/LeaseLeases"
                 }
                 [random.nextInt(5)];
-        byte[] request = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("k"))
-                .build()
-                .toByteArray();
+        byte[] request = rangeOf("k").build().toByteArray();
         wire.reading().http2();
         repeat(
                 20_000,
@@ -143,11 +137,8 @@ enum Misbehaviour {
         repeat(5000, () -> wire.call("KV/" + "x".repeat(15_000), END_HEADERS | END_STREAM));
     }),
     UNREAD_RESPONSES(4, false, (wire, random) -> {
-        byte[] request = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("large"))
-                .setSerializable(random.nextBoolean())
-                .build()
-                .toByteArray();
+        byte[] request =
+                rangeOf("large").setSerializable(random.nextBoolean()).build().toByteArray();
         wire.http2();
         repeat(20_000, () -> wire.call("KV/Range", END_HEADERS).message(request, false, 0, END_STREAM));
     }),

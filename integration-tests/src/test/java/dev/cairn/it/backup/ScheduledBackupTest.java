@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.it.cluster.QuickElection;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -245,7 +245,7 @@ class ScheduledBackupTest {
     @Test
     void shouldTakeBackupsWhileEtcdLeads() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real(), real(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real(), real(), real())) {
             cluster.makeLeader(0);
             cluster.member(2).terminate(LIMIT);
             cluster.member(2)

@@ -1,6 +1,6 @@
 package dev.cairn.it.backup;
 
-import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.kit.ProcessCluster.poll;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.cluster.QuickElection;

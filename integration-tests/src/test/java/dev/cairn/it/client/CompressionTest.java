@@ -1,17 +1,16 @@
 package dev.cairn.it.client;
 
+import static dev.cairn.it.kit.KvRequests.rangeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.testing.ReceivedBytes;
 import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -29,37 +28,26 @@ class CompressionTest {
     @Test
     void shouldCompressForClientsThatCompress() {
         for (Path server : new Path[] {Programs.real("etcd"), Programs.ours()}) {
-            try (ServerProcess process =
-                    ServerProcess.start(server, directory.resolve(server.getFileName() + "-" + server.hashCode()))) {
-                ManagedChannel channel = NettyChannelBuilder.forTarget(process.target())
-                        .usePlaintext()
-                        .build();
-                try {
-                    ByteString key = ByteString.copyFromUtf8("k");
-                    KVGrpc.newBlockingStub(channel)
-                            .put(PutRequest.newBuilder()
-                                    .setKey(key)
-                                    .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
-                                    .build());
-                    assertThat(responseBytes(channel, key, CallOptions.DEFAULT.withCompression("gzip")))
-                            .as("%s, compressed", server)
-                            .isBetween(1L, 2_000L);
-                    assertThat(responseBytes(channel, key, CallOptions.DEFAULT))
-                            .as("%s, plain", server)
-                            .isGreaterThan(VALUE_BYTES);
-                } finally {
-                    channel.shutdownNow();
-                }
+            try (ServerProcess process = ServerProcess.start(
+                            server, directory.resolve(server.getFileName() + "-" + server.hashCode()));
+                    StubClient client = StubClient.of(process)) {
+                client.put("k", ByteString.copyFrom(new byte[VALUE_BYTES]));
+                assertThat(responseBytes(client, CallOptions.DEFAULT.withCompression("gzip")))
+                        .as("%s, compressed", server)
+                        .isBetween(1L, 2_000L);
+                assertThat(responseBytes(client, CallOptions.DEFAULT))
+                        .as("%s, plain", server)
+                        .isGreaterThan(VALUE_BYTES);
             }
         }
     }
 
     /** The length of the response on the wire, after checking its content. */
-    private static long responseBytes(ManagedChannel channel, ByteString key, CallOptions options) {
+    private static long responseBytes(StubClient client, CallOptions options) {
         ReceivedBytes received = new ReceivedBytes();
         CallOptions traced = options.withStreamTracerFactory(received);
-        RangeRequest request = RangeRequest.newBuilder().setKey(key).build();
-        assertThat(ClientCalls.blockingUnaryCall(channel, KVGrpc.getRangeMethod(), traced, request)
+        RangeRequest request = rangeOf("k").build();
+        assertThat(ClientCalls.blockingUnaryCall(client.channel(), KVGrpc.getRangeMethod(), traced, request)
                         .getKvs(0)
                         .getValue()
                         .size())

@@ -4,8 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.it.process.Programs;
-import dev.cairn.it.process.ServerProcess;
+import dev.cairn.it.kit.SharedServer;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -25,7 +24,6 @@ import io.etcd.jetcd.options.LeaseOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchEvent;
-import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -34,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs jetcd, the Java client, against our server: keys, transactions, leases and watches. */
 @Timeout(120)
@@ -42,22 +40,20 @@ import org.junit.jupiter.api.io.TempDir;
 class JetcdTest {
     private static final long WAIT_SECONDS = 20;
 
-    @TempDir
-    Path directory;
+    @RegisterExtension
+    static final SharedServer SHARED = new SharedServer();
 
-    private ServerProcess server;
     private Client client;
 
     @BeforeEach
     void start() {
-        server = ServerProcess.start(Programs.ours(), directory);
-        client = Client.builder().endpoints(server.clientUrl()).build();
+
+        client = Client.builder().endpoints(SHARED.process().clientUrl()).build();
     }
 
     @AfterEach
     void stop() {
         client.close();
-        server.close();
     }
 
     @Test

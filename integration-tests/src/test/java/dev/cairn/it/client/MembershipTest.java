@@ -2,38 +2,29 @@ package dev.cairn.it.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.DowngradeRequest;
 import dev.cairn.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
 import dev.cairn.proto.etcdserverpb.DowngradeResponse;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.MemberAddResponse;
-import dev.cairn.proto.etcdserverpb.MemberListRequest;
 import dev.cairn.proto.etcdserverpb.MemberPromoteRequest;
 import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
 import dev.cairn.proto.etcdserverpb.MemberUpdateRequest;
 import dev.cairn.proto.etcdserverpb.MoveLeaderRequest;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -164,15 +155,14 @@ class MembershipTest {
     private static final class Session implements AutoCloseable {
         private final ServerProcess server;
         private final List<String> outcomes = new ArrayList<>();
-        private ManagedChannel channel;
+        private StubClient client;
         private final long id;
         private final String ownUrl;
 
         Session(ServerProcess server) {
             this.server = server;
-            this.channel = connect(server);
-            Member self =
-                    cluster().memberList(MemberListRequest.getDefaultInstance()).getMembers(0);
+            this.client = StubClient.of(server);
+            Member self = client.members().get(0);
             this.id = self.getID();
             this.ownUrl = self.getPeerURLs(0);
         }
@@ -223,21 +213,21 @@ class MembershipTest {
             outcome("enable nonsense", () -> downgrade(DowngradeAction.ENABLE, "x"));
             outcome(
                     "unknown action",
-                    () -> version(maintenance()
+                    () -> version(client.maintenance()
                             .downgrade(DowngradeRequest.newBuilder()
                                     .setActionValue(9)
                                     .build())));
             outcome("enable", () -> downgrade(DowngradeAction.ENABLE, "3.6"));
             until(status -> status.getStorageVersion().equals("3.6.0"));
-            outcome("status", () -> state(status()));
+            outcome("status", () -> state(client.status()));
             outcome("enable again", () -> downgrade(DowngradeAction.ENABLE, "3.6"));
             outcome("enable during one", () -> downgrade(DowngradeAction.ENABLE, "3.5"));
             server.terminate(LIMIT);
             restart();
-            outcome("status after restart", () -> state(status()));
+            outcome("status after restart", () -> state(client.status()));
             outcome("cancel", () -> downgrade(DowngradeAction.CANCEL, ""));
             until(status -> status.getStorageVersion().equals("3.7.0"));
-            outcome("status after cancel", () -> state(status()));
+            outcome("status after cancel", () -> state(client.status()));
         }
 
         void outcome(String name, Supplier<String> call) {
@@ -251,24 +241,18 @@ class MembershipTest {
             outcomes.add(name + ": " + outcome);
         }
 
-        void until(java.util.function.Predicate<StatusResponse> condition) {
-            long end = System.nanoTime() + LIMIT.toNanos();
-            while (!condition.test(status())) {
-                assertThat(System.nanoTime() - end)
-                        .as("waited too long; %s", server.logTail())
-                        .isNegative();
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-            }
+        void until(Predicate<StatusResponse> condition) {
+            server.await("the status", LIMIT, () -> condition.test(client.status()));
         }
 
         void restart() {
-            channel.shutdownNow();
+            client.close();
             server.start();
-            channel = connect(server);
+            client = StubClient.of(server);
         }
 
         String add(boolean learner, String... urls) {
-            MemberAddResponse response = cluster()
+            MemberAddResponse response = client.cluster()
                     .memberAdd(MemberAddRequest.newBuilder()
                             .setIsLearner(learner)
                             .addAllPeerURLs(List.of(urls))
@@ -277,13 +261,13 @@ class MembershipTest {
         }
 
         String remove(long member) {
-            return members(cluster()
+            return members(client.cluster()
                     .memberRemove(MemberRemoveRequest.newBuilder().setID(member).build())
                     .getMembersList());
         }
 
         String update(long member, String... urls) {
-            return members(cluster()
+            return members(client.cluster()
                     .memberUpdate(MemberUpdateRequest.newBuilder()
                             .setID(member)
                             .addAllPeerURLs(List.of(urls))
@@ -292,19 +276,18 @@ class MembershipTest {
         }
 
         String promote(long member) {
-            return members(cluster()
+            return members(client.cluster()
                     .memberPromote(
                             MemberPromoteRequest.newBuilder().setID(member).build())
                     .getMembersList());
         }
 
         String list() {
-            return members(
-                    cluster().memberList(MemberListRequest.getDefaultInstance()).getMembersList());
+            return members(client.members());
         }
 
         String move(long member) {
-            boolean header = maintenance()
+            boolean header = client.maintenance()
                     .moveLeader(
                             MoveLeaderRequest.newBuilder().setTargetID(member).build())
                     .hasHeader();
@@ -312,16 +295,12 @@ class MembershipTest {
         }
 
         String put() {
-            KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("k"))
-                            .build());
+            client.put("k", "");
             return "ok";
         }
 
         String downgrade(DowngradeAction action, String version) {
-            return version(maintenance()
+            return version(client.maintenance()
                     .downgrade(DowngradeRequest.newBuilder()
                             .setAction(action)
                             .setVersion(version)
@@ -332,17 +311,13 @@ class MembershipTest {
             return response.hasHeader() ? response.getVersion() : "no header";
         }
 
-        StatusResponse status() {
-            return maintenance().status(StatusRequest.getDefaultInstance());
-        }
-
         private static String state(StatusResponse status) {
             return status.getStorageVersion() + " " + status.getDowngradeInfo().getEnabled() + " "
                     + status.getDowngradeInfo().getTargetVersion();
         }
 
         private long learner() {
-            return cluster().memberList(MemberListRequest.getDefaultInstance()).getMembersList().stream()
+            return client.members().stream()
                     .filter(Member::getIsLearner)
                     .findFirst()
                     .orElseThrow()
@@ -365,21 +340,9 @@ class MembershipTest {
             return texts.toString();
         }
 
-        private ClusterGrpc.ClusterBlockingStub cluster() {
-            return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS);
-        }
-
-        private MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
-            return MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS);
-        }
-
-        private static ManagedChannel connect(ServerProcess server) {
-            return NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
-        }
-
         @Override
         public void close() {
-            channel.shutdownNow();
+            client.close();
         }
     }
 }

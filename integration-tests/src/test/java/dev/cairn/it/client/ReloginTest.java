@@ -1,31 +1,21 @@
 package dev.cairn.it.client;
 
+import static dev.cairn.it.kit.KvRequests.watchOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
-import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
-import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class ReloginTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
     @TempDir
     Path directory;
@@ -44,45 +33,28 @@ class ReloginTest {
         Path password = Files.writeString(directory.resolve("password"), "secret");
         // The election timeout makes the request timeout 65 s, so only a refusal without that wait is in time.
         try (ServerProcess server = ServerProcess.start(
-                Programs.ours(), directory, "--initial-root-password-file=" + password, "--election-timeout=30000")) {
-            ManagedChannel channel = ManagedChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .directExecutor()
-                    .build();
-            try {
-                var kv = KVGrpc.newBlockingStub(channel)
-                        .withInterceptors(token("abcdefghijklmnop.999999"))
-                        .withDeadlineAfter(20, TimeUnit.SECONDS);
-                assertThatThrownBy(() ->
-                                kv.range(RangeRequest.newBuilder().setKey(KEY).build()))
-                        .hasMessageContaining("invalid auth token");
+                        Programs.ours(),
+                        directory,
+                        "--initial-root-password-file=" + password,
+                        "--election-timeout=30000");
+                StubClient client = StubClient.of(server.target(), NettyChannelBuilder::directExecutor)) {
+            StubClient stale = client.withToken("abcdefghijklmnop.999999").withDeadline(Duration.ofSeconds(20));
+            assertThatThrownBy(() -> stale.get("key")).hasMessageContaining("invalid auth token");
 
-                // The Go client logs in as soon as its watch ends. On this connection it would get a token that the
-                // next server does not know, and its watches would then fail for good.
-                CompletableFuture<ConnectivityState> stateAtEnd = watch(channel);
-                server.terminate(LIMIT);
-                assertThat(stateAtEnd.get()).isNotEqualTo(ConnectivityState.READY);
-            } finally {
-                channel.shutdownNow();
-            }
+            // The Go client logs in as soon as its watch ends. On this connection it would get a token that the
+            // next server does not know, and its watches would then fail for good.
+            CompletableFuture<ConnectivityState> stateAtEnd = watch(client);
+            server.terminate(LIMIT);
+            assertThat(stateAtEnd.get()).isNotEqualTo(ConnectivityState.READY);
         }
     }
 
-    private static ClientInterceptor token(String token) {
-        Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
-        return MetadataUtils.newAttachHeadersInterceptor(headers);
-    }
-
     /** Creates a watch as root. The result is the state of the channel at the moment when the watch ends. */
-    private static CompletableFuture<ConnectivityState> watch(ManagedChannel channel) throws Exception {
-        var login = AuthenticateRequest.newBuilder().setName("root").setPassword("secret");
-        String token =
-                AuthGrpc.newBlockingStub(channel).authenticate(login.build()).getToken();
+    private static CompletableFuture<ConnectivityState> watch(StubClient client) throws Exception {
+
         CompletableFuture<WatchResponse> created = new CompletableFuture<>();
         CompletableFuture<ConnectivityState> stateAtEnd = new CompletableFuture<>();
-        WatchGrpc.newStub(channel)
-                .withInterceptors(token(token))
+        WatchGrpc.newStub(client.withToken(client.logIn("root", "secret")).channel())
                 .watch(new StreamObserver<>() {
                     @Override
                     public void onNext(WatchResponse response) {
@@ -96,12 +68,10 @@ class ReloginTest {
 
                     @Override
                     public void onCompleted() {
-                        stateAtEnd.complete(channel.getState(false));
+                        stateAtEnd.complete(client.connection().getState(false));
                     }
                 })
-                .onNext(WatchRequest.newBuilder()
-                        .setCreateRequest(WatchCreateRequest.newBuilder().setKey(KEY))
-                        .build());
+                .onNext(watchOf("key"));
         assertThat(created.get().getCanceled()).isFalse();
         return stateAtEnd;
     }

@@ -1,15 +1,16 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.crash.DataFiles;
-import dev.cairn.it.kit.LocalCluster;
-import dev.cairn.it.kit.PeerTls;
+import dev.cairn.it.kit.PeerTlsMode;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
+import dev.cairn.testing.TcpRelay;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +50,7 @@ class AutoJoinTest {
         return member.startInBackground(LIMIT.multipliedBy(3));
     }
 
-    private static void assertVoters(LocalCluster cluster, int count, String... flags) {
+    private static void assertVoters(ProcessCluster cluster, int count, String... flags) {
         String[] command = new String[flags.length + 2];
         command[0] = "member";
         command[1] = "list";
@@ -59,7 +60,7 @@ class AutoJoinTest {
                 .allMatch(line -> line.contains(", started,") && line.endsWith("false"));
     }
 
-    private static String idOfSecond(LocalCluster cluster) {
+    private static String idOfSecond(ProcessCluster cluster) {
         String line = cluster.ctlUntilDone(0, ROOT, "member", "list")
                 .lines()
                 .filter(member -> member.contains(", m1, "))
@@ -71,8 +72,8 @@ class AutoJoinTest {
     @Test
     void shouldGrowAClusterWithUsersAndTakeBackARemovedMemberOnlyAtItsNextStart() throws IOException {
         String right = passwordFlag("right", "secret\r\n");
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(FLAG, right, "--bcrypt-cost=4"), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(FLAG, right, "--bcrypt-cost=4"), ours())) {
             assertThat(cluster.ctl(0, "put", "key", "anonymous").err()).contains("user name is empty");
             cluster.ctl(0, ROOT, "put", "key", "value").success();
             ServerProcess second = cluster.member(cluster.prepare(ours()));
@@ -116,11 +117,11 @@ class AutoJoinTest {
     void shouldJoinWithoutSendingRootsPassword() throws IOException {
         String password = "horse-battery-staple";
         String file = passwordFlag("root", password);
-        try (LocalCluster cluster = LocalCluster.unstarted(directory, List.of(FLAG), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.unstarted(directory, List.of(FLAG), ours())) {
             ServerProcess first = cluster.member(0);
             int behind = Ports.next();
-            try (RecordingRelay link =
-                    new RecordingRelay(URI.create(first.peerUrl()).getPort(), behind)) {
+            try (TcpRelay link = new TcpRelay(URI.create(first.peerUrl()).getPort(), behind)) {
+                link.record();
                 first.withFlags(cluster.flags(0, "new", FLAG, file, "--listen-peer-urls=http://127.0.0.1:" + behind))
                         .start();
                 ServerProcess second = cluster.member(cluster.prepare(ours()));
@@ -138,7 +139,7 @@ class AutoJoinTest {
     @ParameterizedTest
     @ValueSource(strings = {"repairBeforeJoin", "raftBeforeSave"})
     void shouldJoinAgainAfterARemovalBeforeItsFirstEntry(String failPoint) {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(FLAG), ours())) {
             ServerProcess second = cluster.member(cluster.prepare(ours()));
             second.withFlags(cluster.flags(1, "new", FLAG)).startWith(failPoint + "=panic");
             assertThat(second.tryStart(LIMIT)).contains("exit code");
@@ -158,7 +159,7 @@ class AutoJoinTest {
 
     @Test
     void shouldBootstrapOnlyWhenEveryPeerHasAnsweredThatItIsEmpty() {
-        try (LocalCluster cluster = LocalCluster.unstarted(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.unstarted(directory, List.of(FLAG), ours(), ours(), ours())) {
             String silence = "m2 (" + cluster.member(2).peerUrl() + ") has not answered that it is empty";
             for (int i : List.of(0, 1)) {
                 begin(cluster.member(i));
@@ -194,7 +195,7 @@ class AutoJoinTest {
 
     @Test
     void shouldNotServeFromACopyThatWasTakenBeforeTheClusterGrew() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(FLAG), ours())) {
             ServerProcess first = cluster.member(0);
             first.terminate(LIMIT);
             Path copy = directory.resolve("copy");
@@ -226,7 +227,7 @@ class AutoJoinTest {
     @Tag("faults")
     void shouldJoinOneAtATimeByCertificatesAndReplaceALostVolume() throws IOException {
         List<String> flags = List.of(FLAG, passwordFlag("right", "secret"), "--bcrypt-cost=4");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, PeerTls.FILES, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, flags, PeerTlsMode.FILES, ours())) {
             cluster.ctl(0, ROOT, "put", "key", "value").success();
             List<Integer> added = List.of(cluster.prepare(ours()), cluster.prepare(ours()));
             added.forEach(i -> begin(cluster.member(i).withFlags(cluster.flags(i, "new", FLAG, "--max-learners=2"))));
@@ -248,7 +249,7 @@ class AutoJoinTest {
     @Tag("long")
     @Tag("mixes")
     void shouldWaitBesideEtcdUntilAnOperatorHasAddedIt() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real())) {
             cluster.ctl(0, "put", "key", "value").success();
             ServerProcess second = cluster.member(cluster.prepare(ours()));
             begin(second.withFlags(cluster.flags(1, "new", FLAG)));

@@ -1,6 +1,7 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,20 +9,17 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import com.google.protobuf.ByteString;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.it.process.SlowRelay;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.testing.Ports;
+import dev.cairn.testing.TcpRelay;
 import io.grpc.stub.StreamObserver;
 import java.net.URI;
 import java.nio.file.Path;
@@ -31,6 +29,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,14 +41,14 @@ class ClusterTest {
     @TempDir
     Path directory;
 
-    private LocalCluster three() {
-        return LocalCluster.bootstrap(directory, ours(), ours(), ours());
+    private ProcessCluster three() {
+        return ProcessCluster.bootstrap(directory, ours(), ours(), ours());
     }
 
     @Test
     @Tag("smoke")
     void shouldServeWritesAndReadsAtEveryMember() {
-        try (LocalCluster cluster = three()) {
+        try (ProcessCluster cluster = three()) {
             for (int i = 0; i < 3; i++) {
                 cluster.ctlUntilDone(i, "put", "k" + i, "v" + i);
                 // Linearizable: a write through one member is visible at the next.
@@ -67,7 +66,7 @@ class ClusterTest {
     void shouldElectANewLeaderAtOnceWhenTheLeaderIsKilled() {
         // Longer than any pause of the machine, so that only the killed leader can cause an election.
         List<String> patient = List.of("--election-timeout=10000");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, patient, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, patient, ours(), ours(), ours())) {
             cluster.ctlUntilDone(0, "put", "before", "1");
             int leader = cluster.awaitLeader();
             String id = cluster.id(leader);
@@ -85,7 +84,7 @@ class ClusterTest {
 
     @Test
     void shouldKeepEverythingWhenAllAreKilledTogether() {
-        try (LocalCluster cluster = three()) {
+        try (ProcessCluster cluster = three()) {
             for (int i = 0; i < 20; i++) {
                 cluster.ctlUntilDone(i % 3, "put", "k" + i, "v");
             }
@@ -102,7 +101,7 @@ class ClusterTest {
 
     @Test
     void shouldTransferLeadershipOnSigterm() {
-        try (LocalCluster cluster = three()) {
+        try (ProcessCluster cluster = three()) {
             int leader = cluster.awaitLeader();
             int other = (leader + 1) % 3;
             long term = cluster.status(other).get("raftTerm").getAsLong();
@@ -117,26 +116,23 @@ class ClusterTest {
     @Test
     void shouldPassOnProposalsThatReachTheLeaderAfterItsHandOver() throws Exception {
         String timeout = "--election-timeout=4000";
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(timeout), ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(timeout), ours(), ours(), ours())) {
             cluster.makeLeader(0);
             // After its restart, this member is not the one that has been connected for longest.
             ServerProcess distant = cluster.member(2);
             distant.kill();
             int port = Ports.next();
             distant.withFlags(cluster.flags(2, "new", timeout, "--listen-peer-urls=http://127.0.0.1:" + port));
-            SlowRelay relay = new SlowRelay(URI.create(distant.peerUrl()).getPort(), port, Duration.ofMillis(300));
-            try (relay) {
+            try (TcpRelay relay = new TcpRelay(URI.create(distant.peerUrl()).getPort(), port)) {
+                relay.delayResponses(Duration.ofMillis(300));
                 distant.start();
                 cluster.client(2).put("connected", "");
-                KVGrpc.KVFutureStub kv = KVGrpc.newFutureStub(cluster.client(2).channel());
-                PutRequest put = PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .build();
-                List<Future<PutResponse>> puts = new ArrayList<>(List.of(kv.put(put)));
+                Supplier<Future<PutResponse>> put = () -> cluster.client(2).putAsync(putOf("k", ""));
+                List<Future<PutResponse>> puts = new ArrayList<>(List.of(put.get()));
 
                 cluster.member(0).signal("TERM");
                 await().atMost(LIMIT).pollInterval(Duration.ofMillis(10)).until(() -> {
-                    puts.add(kv.put(put));
+                    puts.add(put.get());
                     return !cluster.member(0).isRunning();
                 });
 
@@ -149,7 +145,7 @@ class ClusterTest {
 
     @Test
     void shouldKeepDeliveringEventsAfterTheLeaderIsKilled() {
-        try (LocalCluster cluster = three()) {
+        try (ProcessCluster cluster = three()) {
             int leader = cluster.awaitLeader();
             int watched = (leader + 1) % 3;
             Command watch = Command.start(Command.etcdctl(cluster.member(watched), "watch", "--prefix", "w"));
@@ -173,7 +169,7 @@ class ClusterTest {
 
     @Test
     void shouldRenewAndExpireLeasesThroughAnyMember() {
-        try (LocalCluster cluster = three()) {
+        try (ProcessCluster cluster = three()) {
             int leader = cluster.awaitLeader();
             int follower = (leader + 1) % 3;
             String lease = leaseOf(cluster.ctlUntilDone(follower, "lease", "grant", "600"));
@@ -235,7 +231,7 @@ class ClusterTest {
     @Test
     @MostlyWaits
     void shouldRejectWritesUntilTheQuorumIsBack() {
-        try (LocalCluster cluster = three()) {
+        try (ProcessCluster cluster = three()) {
             cluster.ctlUntilDone(0, "put", "k", "1");
             cluster.member(1).kill();
             cluster.member(2).kill();
@@ -251,7 +247,7 @@ class ClusterTest {
 
     @Test
     void shouldNotServeStaleReadsAfterAPause() {
-        try (LocalCluster cluster = three()) {
+        try (ProcessCluster cluster = three()) {
             int leader = cluster.awaitLeader();
             int other = (leader + 1) % 3;
             cluster.ctlUntilDone(leader, "put", "k", "old");
@@ -281,7 +277,7 @@ class ClusterTest {
 
     @Test
     void shouldRunAloneAfterForceNewCluster() {
-        try (LocalCluster cluster = three()) {
+        try (ProcessCluster cluster = three()) {
             cluster.ctlUntilDone(1, "put", "k", "v");
             assertThat(cluster.values(0, "k")).containsExactly("v");
             cluster.member(0).kill();

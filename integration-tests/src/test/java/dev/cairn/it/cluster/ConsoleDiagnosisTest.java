@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.console.Browser;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -30,7 +30,7 @@ class ConsoleDiagnosisTest extends DiagnosisTest {
     }
 
     @Override
-    void afterFinding(LocalCluster cluster) {
+    void afterFinding(ProcessCluster cluster) {
         if (!cluster.member(0).isRunning()) {
             return;
         }

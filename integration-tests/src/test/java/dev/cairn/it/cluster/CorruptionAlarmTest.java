@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
-import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.poll;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ class CorruptionAlarmTest {
     @ValueSource(booleans = {true, false})
     void shouldFindTheDamagedMember(boolean oursLeads) throws Exception {
         List<String> checks = List.of("--corrupt-check-time=1s");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, checks, ours(), real(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, checks, ours(), real(), real())) {
             cluster.client(0).putMany("before-", 50);
             cluster.awaitEqualStores();
             String id = cluster.id(DAMAGED);

@@ -1,6 +1,6 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
@@ -65,8 +65,8 @@ class DiagnosisTest {
     @TempDir
     Path directory;
 
-    private LocalCluster bootstrapWithPriority(List<String> flags) {
-        return LocalCluster.bootstrap(
+    private ProcessCluster bootstrapWithPriority(List<String> flags) {
+        return ProcessCluster.bootstrap(
                 directory,
                 flags,
                 member -> member.withFailPoints().through("nice", "-n", "-15"),
@@ -76,14 +76,14 @@ class DiagnosisTest {
     }
 
     /** The kinds of all warnings and critical findings. */
-    private static List<String> alarms(LocalCluster cluster) {
+    private static List<String> alarms(ProcessCluster cluster) {
         return ALARM.matcher(doctor(cluster).out())
                 .results()
                 .map(alarm -> alarm.group(2))
                 .toList();
     }
 
-    private static Command.Result doctor(LocalCluster cluster, String... more) {
+    private static Command.Result doctor(ProcessCluster cluster, String... more) {
         return Etcdutl.ours(Stream.concat(
                         Stream.of("doctor", "--endpoints=" + String.join(",", cluster.targets())), Stream.of(more))
                 .toArray(String[]::new));
@@ -102,7 +102,7 @@ class DiagnosisTest {
         }
     }
 
-    private void awaitFinding(LocalCluster cluster, int exit, String... texts) {
+    private void awaitFinding(ProcessCluster cluster, int exit, String... texts) {
         soon(() -> {
             Command.Result result = doctor(cluster);
             assertThat(result.out()).containsSubsequence(texts);
@@ -112,15 +112,15 @@ class DiagnosisTest {
     }
 
     /** Runs while the fault that the doctor has just named lasts. */
-    void afterFinding(LocalCluster cluster) {}
+    void afterFinding(ProcessCluster cluster) {}
 
-    private static <R> R ask(LocalCluster cluster, int member, Function<AdminGrpc.AdminBlockingStub, R> call) {
+    private static <R> R ask(ProcessCluster cluster, int member, Function<AdminGrpc.AdminBlockingStub, R> call) {
         return call.apply(
                 AdminGrpc.newBlockingStub(cluster.client(member).channel()).withDeadlineAfter(LIMIT));
     }
 
     /** The newest first. */
-    private static List<String> events(LocalCluster cluster) {
+    private static List<String> events(ProcessCluster cluster) {
         return ask(cluster, 0, admin -> admin.events(NoArguments.getDefaultInstance())).getEventsList().stream()
                 .map(ClusterEvent::getText)
                 .toList();
@@ -129,7 +129,7 @@ class DiagnosisTest {
     /** The pages of etcd's database have no checksums, so a peer URL can be changed in one member alone. */
     @Test
     void shouldFindAMemberOfEtcdWithAnotherMembership() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), real())) {
             cluster.changeUntilDone("member", "add", "m2", "--learner", "--peer-urls=http://127.0.0.201:1");
             cluster.ctlUntilDone(1, "put", "k", "v");
             String endpoint = "--endpoints=" + cluster.member(0).target();
@@ -154,7 +154,7 @@ class DiagnosisTest {
 
     @Test
     void shouldNameSlowStuckAndDeadMembersAndALostQuorum() throws Exception {
-        try (LocalCluster cluster = bootstrapWithPriority(List.of())) {
+        try (ProcessCluster cluster = bootstrapWithPriority(List.of())) {
             cluster.makeLeader(0);
             soon(() -> assertThat(doctor(cluster).success()).containsSubsequence("m0", "leader", "healthy"));
 
@@ -192,7 +192,7 @@ class DiagnosisTest {
         }
     }
 
-    private static void assertHistory(LocalCluster cluster) {
+    private static void assertHistory(ProcessCluster cluster) {
         assertThat(events(cluster))
                 .containsSubsequence("m0 is no longer the leader", "Lost contact with m2", "m0 started");
         soon(() -> assertThat(
@@ -206,7 +206,7 @@ class DiagnosisTest {
     }
 
     /** A member that starts without a quorum serves no client, except the doctor. */
-    private void assertDiagnosisOfAMemberThatCannotStart(LocalCluster cluster) {
+    private void assertDiagnosisOfAMemberThatCannotStart(ProcessCluster cluster) {
         cluster.member(0).kill();
         awaitFinding(cluster, 3, "No endpoint responds", cluster.member(0).target(), "/diagnosis");
         String url = "http://127.0.0.1:" + Ports.next();
@@ -239,7 +239,7 @@ class DiagnosisTest {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         List<String> flags = List.of(
                 "--quota-backend-bytes=4000000", "--bcrypt-cost=4", "--backup-dir=" + backups, "--backup-interval=1s");
-        try (LocalCluster cluster = bootstrapWithPriority(flags)) {
+        try (ProcessCluster cluster = bootstrapWithPriority(flags)) {
             cluster.makeLeader(0);
             cluster.client(1).putMany("/app/small/", 1500, 20);
             awaitFinding(cluster, 0, "[no-compaction]");
@@ -271,13 +271,13 @@ class DiagnosisTest {
     }
 
     /** Up to nine tenths of the quota, with the history of one key. */
-    private static void fill(LocalCluster cluster) {
+    private static void fill(ProcessCluster cluster) {
         while (cluster.client(1).status().getDbSizeInUse() < 3_500_000) {
             cluster.client(1).put("/app/jobs/state", VALUE);
         }
     }
 
-    private void assertWatchersAreCounted(LocalCluster cluster) {
+    private void assertWatchersAreCounted(ProcessCluster cluster) {
         Command watch = Command.start(Command.etcdctl(cluster.member(2), "watch", "/app/", "--rev=1000000"));
         Supplier<ClientLoad> total = () -> ask(cluster, 0, admin -> admin.clients(NoArguments.getDefaultInstance()))
                 .getTotal();
@@ -290,7 +290,7 @@ class DiagnosisTest {
         soon(() -> assertThat(total.get().getWatchers()).isZero());
     }
 
-    private void assertDetailDependsOnTheLogin(LocalCluster cluster) {
+    private void assertDetailDependsOnTheLogin(ProcessCluster cluster) {
         cluster.ctlUntilDone(0, "user", "add", "root:secret");
         cluster.ctlUntilDone(0, "user", "add", "tenant:secret");
         cluster.ctlUntilDone(0, "auth", "enable");
@@ -326,7 +326,7 @@ class DiagnosisTest {
     @Tag("long")
     @Tag("faults")
     void shouldNameAMemberUnderRepair() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(
                 directory, List.of("--auto-repair", "--repair-empty-data-dir"), ours(), ours(), ours())) {
             cluster.makeLeader(0);
             ServerProcess emptied = cluster.member(2);
@@ -372,7 +372,7 @@ class DiagnosisTest {
         Path key = directory.resolve("server.key");
         Authority.write(new Authority().client("soon", Instant.now().plus(Duration.ofMinutes(30))), certificate, key);
 
-        try (LocalCluster cluster = LocalCluster.empty(directory)) {
+        try (ProcessCluster cluster = ProcessCluster.empty(directory)) {
             cluster.prepare(ours());
             cluster.prepare(ours());
             cluster.prepare(real());

@@ -1,6 +1,6 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import dev.cairn.files.Directories;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.crash.DataFiles;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
@@ -28,7 +28,7 @@ class DifferentDataTest {
     @TempDir
     Path directory;
 
-    private static String doctor(LocalCluster cluster) {
+    private static String doctor(ProcessCluster cluster) {
         return Etcdutl.ours("doctor", "--endpoints=" + String.join(",", cluster.targets()))
                 .out();
     }
@@ -42,8 +42,8 @@ class DifferentDataTest {
     @Test
     @MostlyWaits
     void shouldStopAndKeepTheOnlyMemberWithTheWritesThatTwoOldVolumesLack() throws IOException {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of("--auto-repair"), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of("--auto-repair"), ours(), ours(), ours())) {
             for (int member = 0; member < 2; member++) {
                 LostDirectoryTest.awaitAccepted(cluster.member(member));
             }
@@ -82,7 +82,7 @@ class DifferentDataTest {
     @Test
     @MostlyWaits
     void shouldServeNothingAndSayWhyIfNoMajorityAgrees() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real(), real())) {
             cluster.client(0).put("owner", "value-one");
             cluster.awaitEqualStores();
             for (int member = 0; member < 2; member++) {
@@ -112,7 +112,7 @@ class DifferentDataTest {
     @MostlyWaits
     void shouldFindTheSameDataInAStoreFromEtcdAndInOneThatHasAppliedTheLog() {
         List<String> flags = List.of("--snapshot-count=10", "--snapshot-catchup-entries=5");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, real(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, flags, real(), ours(), ours())) {
             cluster.makeLeader(0);
             cluster.member(2).terminate(LIMIT);
             StubClient client = cluster.client(0);

@@ -1,10 +1,10 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.proto.etcdserverpb.HashRequest;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
@@ -27,8 +27,8 @@ class DifferentSettingsTest {
     @Test
     @MostlyWaits
     void shouldStoreTheSame() {
-        try (LocalCluster cluster =
-                LocalCluster.unstarted(directory, List.of("--strict-reconfig-check=false"), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.unstarted(directory, List.of("--strict-reconfig-check=false"), ours(), ours())) {
             cluster.member(1)
                     .withFlags(cluster.flags(
                             1,
@@ -65,7 +65,7 @@ class DifferentSettingsTest {
         return new String[] {"member", "add", "learner", "--learner", "--peer-urls=http://127.0.0.1:" + Ports.next()};
     }
 
-    private static int hash(LocalCluster cluster, int member) {
+    private static int hash(ProcessCluster cluster, int member) {
         return MaintenanceGrpc.newBlockingStub(cluster.client(member).channel())
                 .hash(HashRequest.getDefaultInstance())
                 .getHash();

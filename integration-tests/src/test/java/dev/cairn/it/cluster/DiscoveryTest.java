@@ -1,6 +1,6 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -43,7 +43,7 @@ class DiscoveryTest {
     void shouldBootstrapAMixedCluster(boolean ourService) {
         try (ServerProcess service = ServerProcess.start(
                         ourService ? ours() : real(), directory.resolve("service"), QuickElection.and());
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             size(service, "one", "3");
             for (Path server : List.of(real(), ours(), real())) {
                 discover(cluster, cluster.prepare(server), service, "one");
@@ -89,7 +89,7 @@ class DiscoveryTest {
     @Tag("comparisons")
     void shouldRefuseWhatEtcdRefuses() {
         try (ServerProcess service = ServerProcess.start(real(), directory.resolve("service"), QuickElection.and());
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             size(service, "bad", "x");
             size(service, "none", "0");
             for (Path server : List.of(real(), ours())) {
@@ -112,7 +112,7 @@ class DiscoveryTest {
     @Test
     void shouldWaitForTheService() {
         try (ServerProcess service = ServerProcess.start(ours(), directory.resolve("service"), QuickElection.and());
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             // A member that reaches the service before the size exists fails permanently, as in etcd.
             size(service, "t", "1");
             service.kill();
@@ -134,7 +134,7 @@ class DiscoveryTest {
         String url = "https://" + service.target();
         service.withFlags("--auto-tls", "--listen-client-urls=" + url, "--advertise-client-urls=" + url);
         try (service;
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             service.start();
             secured(service, "put", REGISTRY + "s/_config/size", "2");
             secured(service, "user", "add", "root:pw");
@@ -174,7 +174,7 @@ class DiscoveryTest {
     @Test
     void shouldRejectMembersWithTheSameName() {
         try (ServerProcess service = ServerProcess.start(ours(), directory.resolve("service"), QuickElection.and());
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             size(service, "t", "2");
             List<CompletableFuture<String>> ends = new ArrayList<>();
             for (int i = 0; i < 2; i++) {
@@ -191,7 +191,7 @@ class DiscoveryTest {
     }
 
     private static void discover(
-            LocalCluster cluster, int member, ServerProcess service, String token, String... more) {
+            ProcessCluster cluster, int member, ServerProcess service, String token, String... more) {
         List<String> flags = new ArrayList<>(List.of(
                 "--name=m" + member,
                 "--initial-cluster=",
@@ -201,7 +201,7 @@ class DiscoveryTest {
         cluster.member(member).withFlags(flags.toArray(String[]::new));
     }
 
-    private static void assertRefused(LocalCluster cluster, int member, String reason) {
+    private static void assertRefused(ProcessCluster cluster, int member, String reason) {
         assertThat(cluster.member(member).tryStart(LIMIT)).contains("exit code 1");
         assertThat(cluster.member(member).logTail()).contains(reason);
     }

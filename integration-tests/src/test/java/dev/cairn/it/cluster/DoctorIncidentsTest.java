@@ -1,13 +1,13 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.testing.Ports;
@@ -30,7 +30,7 @@ class DoctorIncidentsTest {
     @TempDir
     Path directory;
 
-    private static String doctor(LocalCluster cluster) {
+    private static String doctor(ProcessCluster cluster) {
         return Etcdutl.ours("doctor", "--endpoints=" + String.join(",", cluster.targets()))
                 .out();
     }
@@ -95,7 +95,7 @@ class DoctorIncidentsTest {
     @Tag("long")
     @Tag("faults")
     void shouldFindNoDifferenceDuringWritesCompactionsAndARestartBesideEtcd() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), real())) {
             StubClient client = cluster.client(2);
             AtomicBoolean done = new AtomicBoolean();
             CompletableFuture<Void> load = CompletableFuture.runAsync(
@@ -122,7 +122,7 @@ class DoctorIncidentsTest {
         }
     }
 
-    private static void assertNoDifferenceFor(LocalCluster cluster, long revisions) {
+    private static void assertNoDifferenceFor(ProcessCluster cluster, long revisions) {
         long end = cluster.client(0).revision() + revisions;
         await().atMost(LIMIT).pollInSameThread().until(() -> {
             assertThat(doctor(cluster))

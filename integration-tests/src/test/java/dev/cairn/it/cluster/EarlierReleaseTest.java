@@ -1,13 +1,13 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
-import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.poll;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.load.Load;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -86,7 +86,7 @@ class EarlierReleaseTest {
     }
 
     private void moveDataAndReturn(Release release) throws Exception {
-        try (LocalCluster cluster = bootstrap(release)) {
+        try (ProcessCluster cluster = bootstrap(release)) {
             long lease = cluster.client(0).grant(3600);
             cluster.client(1).put("leased", "v", lease);
             cluster.ctlUntilDone(2, "user", "add", "somebody", "--no-password");
@@ -117,7 +117,7 @@ class EarlierReleaseTest {
     @Tag("mixes")
     void shouldMoveAndReturnUnderLoad(Release release) throws Exception {
         long seed = Seed.choose();
-        try (LocalCluster cluster = bootstrap(release);
+        try (ProcessCluster cluster = bootstrap(release);
                 Load load = Load.start(cluster.targets(), seed)) {
             moveAndReturn(cluster, release, () -> load.awaitMore(RESPONSES, LIMIT), leader -> {
                 long index = cluster.client(leader).status().getRaftIndex() + MISSED;
@@ -137,7 +137,7 @@ class EarlierReleaseTest {
     @Tag("long")
     @Tag("mixes")
     void shouldDowngradeAClusterThatOurServerBootstrapped() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             cluster.client(0).put("key", "value");
             cluster.ctlUntilDone(0, "downgrade", "enable", "3.6");
             awaitClusterVersion(cluster, 0, "3.6");
@@ -184,12 +184,13 @@ class EarlierReleaseTest {
                 .statusCode();
     }
 
-    private LocalCluster bootstrap(Release release) {
-        return LocalCluster.bootstrap(directory, release.flags(), release.server(), release.server(), release.server());
+    private ProcessCluster bootstrap(Release release) {
+        return ProcessCluster.bootstrap(
+                directory, release.flags(), release.server(), release.server(), release.server());
     }
 
     /** @param settle runs after each step */
-    private static void moveAndReturn(LocalCluster cluster, Release release, Runnable settle, Writes writes)
+    private static void moveAndReturn(ProcessCluster cluster, Release release, Runnable settle, Writes writes)
             throws Exception {
         awaitClusterVersion(cluster, 0, release.version);
         takeOver(cluster, 0);
@@ -221,7 +222,8 @@ class EarlierReleaseTest {
         }
     }
 
-    private static void catchUpBySnapshot(LocalCluster cluster, int away, int leader, Writes writes) throws Exception {
+    private static void catchUpBySnapshot(ProcessCluster cluster, int away, int leader, Writes writes)
+            throws Exception {
         cluster.makeLeader(leader);
         cluster.member(away).kill();
         writes.outrunLog(leader);
@@ -237,14 +239,14 @@ class EarlierReleaseTest {
         cluster.ctlUntilDone(away, "get", "any");
     }
 
-    private static void takeOver(LocalCluster cluster, int member) {
+    private static void takeOver(ProcessCluster cluster, int member) {
         assertThat(cluster.member(member).terminate(LIMIT)).isIn(0, 143);
         cluster.member(member).withProgram(ours()).withFlags(flags(cluster, member, FLAGS));
         cluster.start(member);
         assertThat(cluster.member(member).log()).contains("taking over the data directory");
     }
 
-    private static void giveBack(LocalCluster cluster, int member, Release release) {
+    private static void giveBack(ProcessCluster cluster, int member, Release release) {
         ServerProcess server = cluster.member(member);
         assertThat(server.terminate(LIMIT)).isIn(0, 143);
         export(server, release.version);
@@ -258,11 +260,11 @@ class EarlierReleaseTest {
                 .contains("The cluster version is " + version + ";");
     }
 
-    private static String[] flags(LocalCluster cluster, int member, List<String> more) {
+    private static String[] flags(ProcessCluster cluster, int member, List<String> more) {
         return cluster.flags(member, "existing", more.toArray(String[]::new));
     }
 
-    private static void awaitClusterVersion(LocalCluster cluster, int member, String version) {
+    private static void awaitClusterVersion(ProcessCluster cluster, int member, String version) {
         poll("cluster version " + version + " at m" + member)
                 .until(() -> cluster.member(member).page("/version").contains("\"etcdcluster\":\"" + version));
     }

@@ -1,8 +1,9 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.txnOf;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
-import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,12 +11,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -28,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -99,14 +96,12 @@ class ExhaustionTest {
     void shouldRefuseLeasedKeysBeforeTheHeapIsFull() {
         try (ServerProcess server = ServerProcess.prepare(ours(), directory).withJavaOptions("-Xmx100m")) {
             server.start();
-            ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .build();
+
             try (StubClient client = StubClient.retrying(server)) {
                 long lease = client.grant(3600);
                 assertThatThrownBy(() -> {
                             for (int batch = 0; batch < 4000; batch++) {
-                                var ignored = KVGrpc.newBlockingStub(channel).txn(leasedKeys(batch, lease));
+                                var ignored = client.kv().txn(leasedKeys(batch, lease));
                             }
                         })
                         .hasMessageContaining("not enough memory for more leases or leased keys");
@@ -114,21 +109,14 @@ class ExhaustionTest {
                 client.revoke(lease);
                 client.put("again", "v", client.grant(60));
                 assertThat(server.log()).doesNotContain("OutOfMemoryError");
-            } finally {
-                channel.shutdownNow();
             }
         }
     }
 
     private static TxnRequest leasedKeys(int batch, long lease) {
-        TxnRequest.Builder txn = TxnRequest.newBuilder();
-        for (int i = 0; i < 125; i++) {
-            txn.addSuccess(RequestOp.newBuilder()
-                    .setRequestPut(PutRequest.newBuilder()
-                            .setKey(bytes("/events/" + batch + "/" + i))
-                            .setLease(lease)));
-        }
-        return txn.build();
+        return txnOf(IntStream.range(0, 125)
+                        .mapToObj(i -> putOf("/events/" + batch + "/" + i, "").setLease(lease)))
+                .build();
     }
 
     @Test

@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.load.Load;
 import dev.cairn.it.process.Network;
 import dev.cairn.testing.Seed;
@@ -97,8 +97,8 @@ class FaultsTest {
         List<Fault> faults = new ArrayList<>(Arrays.asList(Fault.values()));
         Collections.shuffle(faults, random);
         try (Network network = Network.of(MEMBERS);
-                LocalCluster cluster =
-                        LocalCluster.bootstrap(directory, FLAGS, network::place, ours(), ours(), ours());
+                ProcessCluster cluster =
+                        ProcessCluster.bootstrap(directory, FLAGS, network::place, ours(), ours(), ours());
                 Load load = Load.start(cluster.targets(), seed)) {
             load.awaitMore(200, LIMIT);
             for (int i = 1; i <= faults.size(); i++) {
@@ -115,14 +115,14 @@ class FaultsTest {
     /** One fault, from its beginning until the cluster has recovered. */
     private static final class Incident {
         private final Network network;
-        private final LocalCluster cluster;
+        private final ProcessCluster cluster;
         private final Load load;
         private final Random random;
         private final int leader;
         private final int follower;
         private final int third;
 
-        Incident(Network network, LocalCluster cluster, Load load, Random random) {
+        Incident(Network network, ProcessCluster cluster, Load load, Random random) {
             this.network = network;
             this.cluster = cluster;
             this.load = load;

@@ -1,6 +1,6 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.files.Directories;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.crash.DataFiles;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -24,12 +24,12 @@ class ForgottenReplicaTest {
     @TempDir
     Path directory;
 
-    private void copyVoter(LocalCluster cluster) throws IOException {
+    private void copyVoter(ProcessCluster cluster) throws IOException {
         cluster.member(0).kill();
         DataFiles.copy(cluster.member(0).dataDirectory(), directory.resolve("copy"));
     }
 
-    private void putVoterBack(LocalCluster cluster) throws IOException {
+    private void putVoterBack(ProcessCluster cluster) throws IOException {
         ServerProcess voter = cluster.member(0);
         voter.kill();
         Directories.deleteTree(voter.dataDirectory());
@@ -37,7 +37,7 @@ class ForgottenReplicaTest {
         voter.start();
     }
 
-    private static void write(LocalCluster cluster, int times, String value) {
+    private static void write(ProcessCluster cluster, int times, String value) {
         for (int i = 0; i < times; i++) {
             cluster.client(0).put("k", value);
         }
@@ -46,7 +46,7 @@ class ForgottenReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopWhenAnEtcdLeaderIsBehindIt() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real())) {
             ServerProcess replica = cluster.member(ReplicaTest.addReplica(cluster, "--replica"));
             copyVoter(cluster);
             cluster.start(0);
@@ -64,7 +64,7 @@ class ForgottenReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopWhenAnEtcdLeaderHasOvertakenItInTheSameTerm() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real())) {
             ServerProcess replica = cluster.member(ReplicaTest.addReplica(cluster, "--replica"));
             copyVoter(cluster);
             cluster.start(0);
@@ -83,7 +83,7 @@ class ForgottenReplicaTest {
     @Test
     @MostlyWaits
     void shouldNotStopARestoredVoter() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             ReplicaTest.addReplica(cluster, "--replica");
             ServerProcess voter = cluster.member(0);
             write(cluster, 1, "saved");

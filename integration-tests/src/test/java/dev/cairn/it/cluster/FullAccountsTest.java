@@ -1,27 +1,23 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
-import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.EtcdError;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -40,23 +36,23 @@ class FullAccountsTest {
     void shouldServeBesideLeasesRolesWatchersAndUnreadLists(@TempDir Path directory) {
         try (ServerProcess server = ServerProcess.prepare(ours(), directory).withJavaOptions("-Xmx48m")) {
             server.start();
-            ManagedChannel heavy = NettyChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .flowControlWindow(1 << 16)
-                    .build();
-            try (StubClient client = StubClient.retrying(server)) {
+            try (StubClient heavy = StubClient.of(server.target(), builder -> builder.flowControlWindow(1 << 16));
+                    StubClient client = StubClient.retrying(server)) {
                 for (int i = 0; i < 110; i++) {
                     client.put("a" + i + LONG.repeat(4), "", client.grant(3600));
                 }
                 assertThatThrownBy(() -> addRoles(client)).hasMessageContaining(EtcdError.TOO_MANY_USERS.message());
-                watchUntilRefused(server, heavy);
+                watchUntilRefused(server, heavy.channel());
                 for (int i = 0; i < 100; i++) {
-                    listWithoutReading(heavy);
+                    // Nobody reads the response.
+                    heavy.open(
+                            KVGrpc.getRangeMethod(),
+                            prefixOf("a").setKeysOnly(true).setLimit(8).build());
                     client.put("written", LONG.repeat(10));
                 }
                 client.put("lock", "", client.grant(60));
             } finally {
-                heavy.shutdownNow();
+
                 assertThat(server.log()).doesNotContain("OutOfMemoryError");
             }
         }
@@ -64,16 +60,13 @@ class FullAccountsTest {
 
     private static void addRoles(StubClient client) {
         for (int i = 0; i < 1000; i++) {
-            var ignored = AuthGrpc.newBlockingStub(client.channel())
-                    .roleAdd(AuthRoleAddRequest.newBuilder().setName(i + LONG).build());
+            client.addRole(i + LONG);
         }
     }
 
-    private static void watchUntilRefused(ServerProcess server, ManagedChannel channel) {
+    private static void watchUntilRefused(ServerProcess server, Channel channel) {
         AtomicBoolean refused = new AtomicBoolean();
-        WatchRequest create = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes(LONG)))
-                .build();
+        WatchRequest create = watchOf(LONG);
         var call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
@@ -90,17 +83,5 @@ class FullAccountsTest {
             call.sendMessage(create);
         }
         server.await("a refused watcher", LIMIT, refused::get);
-    }
-
-    private static void listWithoutReading(ManagedChannel channel) {
-        var call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
-        call.start(new ClientCall.Listener<>() {}, new Metadata());
-        call.sendMessage(RangeRequest.newBuilder()
-                .setKey(bytes("a"))
-                .setRangeEnd(bytes("b"))
-                .setKeysOnly(true)
-                .setLimit(8)
-                .build());
-        call.halfClose();
     }
 }

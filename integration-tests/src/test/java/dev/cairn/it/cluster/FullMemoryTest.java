@@ -1,6 +1,9 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.testing.history.Messages.bytes;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -14,19 +17,12 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.HashKVRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -125,10 +121,7 @@ class FullMemoryTest {
 
         void get(String key, boolean serializable) throws IOException {
             begin("/etcdserverpb.KV/Range");
-            MessageLite request = RangeRequest.newBuilder()
-                    .setKey(bytes(key))
-                    .setSerializable(serializable)
-                    .build();
+            MessageLite request = rangeOf(key).setSerializable(serializable).build();
             int size = request.getSerializedSize();
             byte[] message = ByteBuffer.allocate(5 + size)
                     .put((byte) 0)
@@ -236,11 +229,8 @@ class FullMemoryTest {
                 StubClient client = StubClient.retrying(server)) {
             client.put("k", "v".repeat(1_000_000));
             var kv = KVGrpc.newFutureStub(client.channel());
-            var get = RangeRequest.newBuilder().setKey(bytes("k")).build();
-            var put = PutRequest.newBuilder()
-                    .setKey(bytes("p"))
-                    .setValue(ByteString.copyFrom(new byte[300_000]))
-                    .build();
+            var get = rangeOf("k").build();
+            var put = putOf("p", ByteString.copyFrom(new byte[300_000])).build();
             HttpClient http =
                     HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
             // A long request with a long response.
@@ -299,18 +289,11 @@ class FullMemoryTest {
     void shouldOutlastManyGrantsAndRefuseNamesThatEtcdCannotStore() {
         try (ServerProcess server = started(HEAP);
                 StubClient client = StubClient.retrying(server)) {
-            AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(client.channel());
-            auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+            client.addRole("r");
             for (int i = 0; i < 150; i++) {
-                auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                        .setName("r")
-                        .setPerm(Permission.newBuilder().setKey(bytes(i + "k".repeat(5000))))
-                        .build());
+                client.permit("r", Permission.newBuilder().setKey(bytes(i + "k".repeat(5000))));
             }
-            assertThatThrownBy(() -> auth.roleAdd(AuthRoleAddRequest.newBuilder()
-                            .setName("r".repeat(32_769))
-                            .build()))
-                    .hasMessageContaining("request is too large");
+            assertThatThrownBy(() -> client.addRole("r".repeat(32_769))).hasMessageContaining("request is too large");
             assertServes(server, client);
         }
     }
@@ -322,12 +305,8 @@ class FullMemoryTest {
             for (int i = 0; i < 300; i++) {
                 client.put("k" + i + "x".repeat(200_000), "v");
             }
-            DeleteRangeRequest all = DeleteRangeRequest.newBuilder()
-                    .setKey(bytes("k"))
-                    .setRangeEnd(bytes("l"))
-                    .build();
-            assertThat(KVGrpc.newBlockingStub(client.channel()).deleteRange(all).getDeleted())
-                    .isEqualTo(300);
+
+            assertThat(client.delete("k", "l").getDeleted()).isEqualTo(300);
             assertServes(server, client);
         }
     }
@@ -380,9 +359,7 @@ class FullMemoryTest {
                                 failures.add(new AssertionError("the watch has ended"));
                             }
                         })
-                        .onNext(WatchRequest.newBuilder()
-                                .setCreateRequest(create)
-                                .build());
+                        .onNext(watchOf(create));
             }
             server.await("all events", LIMIT, () -> events.get() == streams * keys || !failures.isEmpty());
             assertThat(failures).isEmpty();
@@ -391,10 +368,7 @@ class FullMemoryTest {
 
     private static void addRoles(StubClient client, int count) {
         for (int i = 0; i < count; i++) {
-            AuthGrpc.newBlockingStub(client.channel())
-                    .roleAdd(AuthRoleAddRequest.newBuilder()
-                            .setName(i + "r".repeat(32_000))
-                            .build());
+            client.addRole(i + "r".repeat(32_000));
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -89,7 +89,7 @@ class HostTroubleTest {
         }
         assumeTrue(library.isPresent(), "Skipped: needs libfaketime");
         Path clock = Files.writeString(directory.resolve("clock"), "+1h\n");
-        try (LocalCluster cluster = LocalCluster.unstarted(directory, List.of(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.unstarted(directory, List.of(), ours(), ours())) {
             cluster.member(0)
                     .withVariables(Map.of(
                             "LD_PRELOAD", library.get().toString(),

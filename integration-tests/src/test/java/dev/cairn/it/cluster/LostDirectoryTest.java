@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -36,7 +36,7 @@ class LostDirectoryTest {
 
     @Test
     void shouldNotFormAQuorumWithAnEmptiedMember() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             String id = cluster.id(1);
             awaitRemembered(cluster.member(2), id);
             cluster.member(2).kill();
@@ -62,7 +62,7 @@ class LostDirectoryTest {
 
     @Test
     void shouldRefuseOneRestoredMemberAndAcceptAllRestored() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             String id = cluster.id(2);
             long clusterId = cluster.client(0).status().getHeader().getClusterId();
             cluster.ctlUntilDone(0, "put", "key", "saved");
@@ -113,7 +113,7 @@ class LostDirectoryTest {
     @Tag("long")
     @Tag("faults")
     void shouldRefuseTheEmptiedInitialMemberOfAClusterThatHasGrown() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             int second = cluster.prepare(ours());
             cluster.changeUntilDone(
                     "member",
@@ -136,7 +136,7 @@ class LostDirectoryTest {
     @Tag("long")
     @Tag("mixes")
     void shouldIdentifyEarlierDirectoriesAndKeepTheIdUnderEtcd() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), real())) {
             String id = cluster.id(1);
             for (int i = 0; i < 2; i++) {
                 cluster.member(i).kill();
@@ -161,7 +161,7 @@ class LostDirectoryTest {
         }
     }
 
-    private static void assertRefused(LocalCluster cluster, int number, String id) {
+    private static void assertRefused(ProcessCluster cluster, int number, String id) {
         ServerProcess member = cluster.member(number);
         assertThat(member.tryStart(LIMIT)).endsWith("ended before it was ready, exit code 1");
         assertThat(member.log())
@@ -171,7 +171,7 @@ class LostDirectoryTest {
                                 + member.peerUrl());
     }
 
-    private static void restore(LocalCluster cluster, int number, Path backup) {
+    private static void restore(ProcessCluster cluster, int number, Path backup) {
         ServerProcess member = cluster.member(number);
         member.kill();
         member.withoutData();
@@ -197,7 +197,7 @@ class LostDirectoryTest {
     }
 
     /** Returns the bootstrap ID, once these members have the same. */
-    private static String awaitBootstrap(LocalCluster cluster, int... members) {
+    private static String awaitBootstrap(ProcessCluster cluster, int... members) {
         Set<String> found = new HashSet<>();
         cluster.member(members[0]).await("one bootstrap ID", LIMIT, () -> {
             found.clear();

@@ -1,6 +1,6 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,7 +10,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.it.backup.Backups;
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.PeerTls;
+import dev.cairn.it.kit.PeerTlsMode;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
@@ -45,9 +45,9 @@ class MemberSeedTest {
     @MostlyWaits
     void shouldRestoreAPointInTimeThatThePeerJoins() throws IOException {
         Path backups = Files.createDirectory(directory.resolve("backups"));
-        try (ServerProcess first = prepare("m0").withPeerTls(PeerTls.FILES.flags());
-                ServerProcess second = prepare("m1").withPeerTls(PeerTls.FILES.flags())) {
-            List<String> flags = new ArrayList<>(PeerTls.FILES.flags());
+        try (ServerProcess first = prepare("m0").withPeerTls(PeerTlsMode.FILES.flags());
+                ServerProcess second = prepare("m1").withPeerTls(PeerTlsMode.FILES.flags())) {
+            List<String> flags = new ArrayList<>(PeerTlsMode.FILES.flags());
             flags.addAll(List.of("--auto-join", "--backup-dir=" + backups, "--backup-archive"));
 
             // Alone in its list, the first member bootstraps the cluster that is then lost.

@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
@@ -44,7 +44,8 @@ class MemberTrimTest {
     @Test
     void shouldShrinkFromFiveToThreeToOneWhileAClientWrites() throws Exception {
         List<String> flags = List.of("--strict-reconfig-check=false");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours(), ours(), real(), real(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, flags, ours(), ours(), real(), real(), ours())) {
             String learner = "http://127.0.0.1:" + Ports.next();
             cluster.changeUntilDone("member", "add", "m5", "--learner", "--peer-urls=" + learner);
             cluster.makeLeader(4);
@@ -85,8 +86,8 @@ class MemberTrimTest {
     @Test
     @MostlyWaits
     void shouldRemoveNothingUnlessAllThatStayServe() throws IOException {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of("--bcrypt-cost=4"), ours(), real(), real())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of("--bcrypt-cost=4"), ours(), real(), real())) {
             String at = endpoints(cluster, 0) + " --wait=0s";
             String larger = keep(cluster, 3) + ",m3=http://127.0.0.1:1";
             // These three end at the first response, which a busy machine may delay beyond one attempt.
@@ -181,19 +182,19 @@ class MemberTrimTest {
         }
     }
 
-    private static String keep(LocalCluster cluster, int count) {
+    private static String keep(ProcessCluster cluster, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> "m" + i + "=" + cluster.member(i).peerUrl())
                 .collect(Collectors.joining(",", "--keep=", ""));
     }
 
-    private static String endpoints(LocalCluster cluster, int... members) {
+    private static String endpoints(ProcessCluster cluster, int... members) {
         return IntStream.of(members)
                 .mapToObj(i -> cluster.member(i).clientUrl())
                 .collect(Collectors.joining(",", "--endpoints=", ""));
     }
 
-    private static List<String> names(LocalCluster cluster) {
+    private static List<String> names(ProcessCluster cluster) {
         return cluster.ctlUntilDone(0, "member", "list")
                 .lines()
                 .map(line -> line.split(", ", -1)[2])

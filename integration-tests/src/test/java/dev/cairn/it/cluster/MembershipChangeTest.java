@@ -1,13 +1,13 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -32,7 +32,7 @@ class MembershipChangeTest {
     @Test
     @MostlyWaits
     void shouldGrowFromOneToThreeAndShrinkAgain() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             cluster.ctlUntilDone(0, "put", "alone", "v");
             for (int i = 1; i < 3; i++) {
                 join(cluster, cluster.prepare(ours()));
@@ -62,7 +62,7 @@ class MembershipChangeTest {
     @Test
     @MostlyWaits
     void shouldPromoteALearnerThroughAFollower() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             cluster.ctlUntilDone(0, "put", "k", "v");
             int learner = cluster.prepare(ours());
             cluster.changeUntilDone(
@@ -95,7 +95,7 @@ class MembershipChangeTest {
         }
     }
 
-    private static ServingStatus health(LocalCluster cluster, int member) {
+    private static ServingStatus health(ProcessCluster cluster, int member) {
         try (StubClient client = StubClient.retrying(cluster.member(member))) {
             return HealthGrpc.newBlockingStub(client.channel())
                     .check(HealthCheckRequest.getDefaultInstance())
@@ -106,7 +106,7 @@ class MembershipChangeTest {
     @Test
     @MostlyWaits
     void shouldExplainHowToRejoinAfterDataLoss() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             cluster.ctlUntilDone(0, "put", "k", "v");
             String id = cluster.id(2);
             cluster.member(2).kill();
@@ -124,7 +124,7 @@ class MembershipChangeTest {
 
     @Test
     void shouldRejectAnUnknownMember() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             int stranger = cluster.prepare(ours());
             cluster.member(stranger).withFlags(cluster.flags(stranger, "existing"));
             assertThat(cluster.member(stranger).tryStart(Duration.ofSeconds(30)))
@@ -141,7 +141,7 @@ class MembershipChangeTest {
     void shouldJoinAClusterOfTheOtherImplementation(boolean oursBootstraps) {
         Path initialMember = oursBootstraps ? ours() : real();
         Path joiner = oursBootstraps ? real() : ours();
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, initialMember)) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, initialMember)) {
             cluster.ctlUntilDone(0, "put", "before", "v");
             int joined = cluster.prepare(joiner);
             join(cluster, joined);
@@ -152,7 +152,7 @@ class MembershipChangeTest {
         }
     }
 
-    private static void join(LocalCluster cluster, int member) {
+    private static void join(ProcessCluster cluster, int member) {
         cluster.changeUntilDone(
                 "member",
                 "add",

@@ -1,10 +1,10 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -40,14 +40,14 @@ class MembershipLinesTest {
     }
 
     private void changeMembership(Path program) {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, program, program, program)) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, program, program, program)) {
             refusePromotion(cluster, cluster.member(cluster.prepare(program)).peerUrl());
             refuseChangesWithoutAMember(cluster, cluster.member(3).peerUrl());
             removeLeader(cluster);
         }
     }
 
-    private static void refusePromotion(LocalCluster cluster, String peerUrl) {
+    private static void refusePromotion(ProcessCluster cluster, String peerUrl) {
         cluster.changeUntilDone("member", "add", "m3", "--learner", "--peer-urls=" + peerUrl);
         String learner = cluster.ctlUntilDone(0, "member", "list")
                 .lines()
@@ -68,7 +68,7 @@ class MembershipLinesTest {
                 "removed remote peer");
     }
 
-    private static void refuseChangesWithoutAMember(LocalCluster cluster, String peerUrl) {
+    private static void refuseChangesWithoutAMember(ProcessCluster cluster, String peerUrl) {
         int leader = cluster.awaitLeader();
         int lost = (leader + 1) % 3;
         String healthy = cluster.id((leader + 2) % 3);
@@ -89,7 +89,7 @@ class MembershipLinesTest {
         cluster.member(lost).start();
     }
 
-    private static void removeLeader(LocalCluster cluster) {
+    private static void removeLeader(ProcessCluster cluster) {
         int leader = cluster.awaitLeader();
         String id = cluster.id(leader);
         ServerProcess removed = cluster.member(leader);
@@ -105,14 +105,14 @@ class MembershipLinesTest {
         assertThat(removed.log().substring(before)).contains(REMOVED, DELETE_DATA);
     }
 
-    private static void awaitMessages(LocalCluster cluster, String... messages) {
+    private static void awaitMessages(ProcessCluster cluster, String... messages) {
         for (String message : messages) {
             await().atMost(LIMIT)
                     .untilAsserted(() -> assertThat(logs(cluster)).contains("\"msg\":\"" + message + "\""));
         }
     }
 
-    private static String logs(LocalCluster cluster) {
+    private static String logs(ProcessCluster cluster) {
         return IntStream.range(0, 3).mapToObj(i -> cluster.member(i).log()).collect(Collectors.joining());
     }
 }

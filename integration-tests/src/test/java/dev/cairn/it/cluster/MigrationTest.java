@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.load.Load;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -40,7 +40,7 @@ class MigrationTest {
     @Tag("mixes")
     void shouldMigrateToUsAndBackUnderLoad() {
         long seed = Seed.choose();
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, FLAGS, real(), real(), real());
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, FLAGS, real(), real(), real());
                 Load load = Load.start(cluster.targets(), seed)) {
             load.awaitMore(RESPONSES, LIMIT);
             for (int i = 0; i < 3; i++) {
@@ -70,14 +70,14 @@ class MigrationTest {
     }
 
     /** Name, flags, addresses and data directory stay the same; only the program is replaced. */
-    private static void takeOver(LocalCluster cluster, int member) {
+    private static void takeOver(ProcessCluster cluster, int member) {
         assertThat(cluster.member(member).terminate(Duration.ofSeconds(30))).isIn(0, 143);
         cluster.member(member).withProgram(ours()).start();
         assertThat(cluster.member(member).logTail()).contains("taking over the data directory");
     }
 
     /** The same in the other direction, after the data directory has been exported. */
-    private static void giveBack(LocalCluster cluster, int member) {
+    private static void giveBack(ProcessCluster cluster, int member) {
         ServerProcess server = cluster.member(member);
         assertThat(server.terminate(Duration.ofSeconds(30))).isIn(0, 143);
         Etcdutl.ours("export", "--data-dir=" + server.dataDirectory()).success();
@@ -86,7 +86,7 @@ class MigrationTest {
     }
 
     /** Removes the member and adds an etcd without data at the same addresses. */
-    private static void replaceByEtcd(LocalCluster cluster, int member) {
+    private static void replaceByEtcd(ProcessCluster cluster, int member) {
         int asked = (member + 1) % 3;
         cluster.changeUntilDone(asked, "member", "remove", cluster.id(member));
         assertThat(cluster.member(member).awaitEnd(LIMIT)).isZero();

@@ -1,7 +1,7 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
-import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.poll;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.it.kit.LocalCluster;
-import dev.cairn.it.kit.PeerTls;
+import dev.cairn.it.kit.PeerTlsMode;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import io.grpc.Status;
@@ -34,16 +34,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 class MixedGroupTest {
     /** C is a Cairn member, G a real etcd, written in Go. */
     enum Mix {
-        CCG(PeerTls.NONE),
-        CGC(PeerTls.AUTO),
-        GCC(PeerTls.NONE),
-        CGG(PeerTls.FILES),
-        GCG(PeerTls.AUTO),
-        GGC(PeerTls.FILES);
+        CCG(PeerTlsMode.NONE),
+        CGC(PeerTlsMode.AUTO),
+        GCC(PeerTlsMode.NONE),
+        CGG(PeerTlsMode.FILES),
+        GCG(PeerTlsMode.AUTO),
+        GGC(PeerTlsMode.FILES);
 
-        private final PeerTls peerTls;
+        private final PeerTlsMode peerTls;
 
-        Mix(PeerTls peerTls) {
+        Mix(PeerTlsMode peerTls) {
             this.peerTls = peerTls;
         }
 
@@ -107,8 +107,8 @@ class MixedGroupTest {
     }
 
     private void runAllSteps(Mix mix) throws Exception {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, FLAGS, mix.peerTls, mix.server(0), mix.server(1), mix.server(2))) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, FLAGS, mix.peerTls, mix.server(0), mix.server(1), mix.server(2))) {
             addUsers(cluster);
             for (int leader = 0; leader < 3; leader++) {
                 cluster.makeLeader(leader);
@@ -128,7 +128,7 @@ class MixedGroupTest {
         }
     }
 
-    private static void checkWritesAndReads(LocalCluster cluster, int leader) {
+    private static void checkWritesAndReads(ProcessCluster cluster, int leader) {
         for (int i = 0; i < 3; i++) {
             String key = "l" + leader + "m" + i;
             cluster.client(i).put(key, key);
@@ -147,7 +147,7 @@ class MixedGroupTest {
         }
     }
 
-    private static void checkLeases(LocalCluster cluster, int leader) {
+    private static void checkLeases(ProcessCluster cluster, int leader) {
         for (int i = 0; i < 3; i++) {
             String key = "leased-" + leader + i;
             long lease = cluster.client(i).grant(600);
@@ -164,13 +164,13 @@ class MixedGroupTest {
     }
 
     /** Grants a short lease with a key that is never renewed. */
-    private static long grantBrief(LocalCluster cluster, int leader) {
+    private static long grantBrief(ProcessCluster cluster, int leader) {
         long lease = cluster.client((leader + 1) % 3).grant(2);
         cluster.client((leader + 2) % 3).put("brief", "v", lease);
         return lease;
     }
 
-    private static void checkExpiry(LocalCluster cluster, long lease) {
+    private static void checkExpiry(ProcessCluster cluster, long lease) {
         for (int i = 0; i < 3; i++) {
             int asked = i;
             poll("the end of the lease")
@@ -180,7 +180,7 @@ class MixedGroupTest {
         cluster.awaitEqualStores();
     }
 
-    private static void addUsers(LocalCluster cluster) {
+    private static void addUsers(ProcessCluster cluster) {
         cluster.ctlUntilDone(0, "user", "add", "root:secret");
         cluster.ctlUntilDone(1, "user", "grant-role", "root", "root");
         cluster.ctlUntilDone(2, "role", "add", "some");
@@ -189,7 +189,7 @@ class MixedGroupTest {
         cluster.ctlUntilDone(2, "user", "grant-role", "somebody", "some");
     }
 
-    private static void checkAuth(LocalCluster cluster, int leader) {
+    private static void checkAuth(ProcessCluster cluster, int leader) {
         cluster.ctlUntilDone((leader + 1) % 3, "auth", "enable");
         for (int i = 0; i < 3; i++) {
             cluster.ctlUntilDone(i, "--user=somebody:secret", "put", ALLOWED, "by m" + i);
@@ -215,7 +215,7 @@ class MixedGroupTest {
      * After the compaction, the leader compares the digests that all members have stored for it, and those of the whole
      * stores.
      */
-    private static void checkCompaction(LocalCluster cluster, int leader) {
+    private static void checkCompaction(ProcessCluster cluster, int leader) {
         String log = cluster.member(leader).log();
         int stores = count(log, "finished peer corruption check");
         int compactions = count(log, "successfully checked hash on whole cluster");
@@ -237,14 +237,14 @@ class MixedGroupTest {
         return count;
     }
 
-    private static void assertNoAlarm(LocalCluster cluster) {
+    private static void assertNoAlarm(ProcessCluster cluster) {
         for (int i = 0; i < 3; i++) {
             assertThat(cluster.client(i).alarms()).isEmpty();
         }
     }
 
     /** The next member is killed, misses more entries than the log keeps, and receives a snapshot. */
-    private static void checkCatchUpBySnapshot(LocalCluster cluster, int leader) throws Exception {
+    private static void checkCatchUpBySnapshot(ProcessCluster cluster, int leader) throws Exception {
         int away = (leader + 1) % 3;
         cluster.member(away).kill();
         cluster.client((leader + 2) % 3).put("without-" + away, "v");
@@ -269,14 +269,14 @@ class MixedGroupTest {
         assertNoAlarm(cluster);
     }
 
-    private static void assertSameList(LocalCluster cluster, int one, int other, String table) {
+    private static void assertSameList(ProcessCluster cluster, int one, int other, String table) {
         assertThat(cluster.ctlUntilDone(one, table.split(" ")).lines())
                 .containsExactlyInAnyOrderElementsOf(
                         cluster.ctlUntilDone(other, table.split(" ")).lines().toList());
     }
 
     /** A fourth member joins as a learner, is promoted, leads and is removed. */
-    private static void checkMembershipChange(LocalCluster cluster, Path server) {
+    private static void checkMembershipChange(ProcessCluster cluster, Path server) {
         int joiner = cluster.prepare(server);
         cluster.changeUntilDone(
                 "member",
@@ -305,7 +305,7 @@ class MixedGroupTest {
         cluster.awaitEqualStores();
     }
 
-    private static void checkBackendQuota(LocalCluster cluster, Mix mix) {
+    private static void checkBackendQuota(ProcessCluster cluster, Mix mix) {
         // etcd's size lags until its next commit, so only a Cairn member is sure to refuse a write beyond the quota.
         int writesMax = QUOTA_IN_BIGS;
         while (!mix.isOurs(writesMax % 3)) {
@@ -329,7 +329,7 @@ class MixedGroupTest {
     }
 
     /** Frees space like an operator would; returns whether all members accept writes afterwards. */
-    private static boolean makeRoom(LocalCluster cluster) {
+    private static boolean makeRoom(ProcessCluster cluster) {
         for (int i = 0; i < 3; i++) {
             cluster.ctlUntilDone(i, "defrag");
         }
@@ -346,7 +346,7 @@ class MixedGroupTest {
     }
 
     /** Writes through all members until one rejects a write; returns the number of accepted writes. */
-    private static int fill(LocalCluster cluster, int attempts) {
+    private static int fill(ProcessCluster cluster, int attempts) {
         for (int i = 0; i < attempts; i++) {
             try {
                 cluster.client(i % 3).put("big-" + i, BIG);
@@ -358,7 +358,7 @@ class MixedGroupTest {
         return attempts;
     }
 
-    private static void checkRestartOfAll(LocalCluster cluster) {
+    private static void checkRestartOfAll(ProcessCluster cluster) {
         for (int i = 0; i < 3; i++) {
             cluster.member(i).kill();
         }

@@ -1,6 +1,6 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.cairn.it.process.Command;

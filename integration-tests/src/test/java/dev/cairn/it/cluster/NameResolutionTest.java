@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
@@ -34,7 +34,7 @@ class NameResolutionTest {
     @Test
     void shouldBootstrapAMixedClusterFromSrvRecords() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             for (Path server : List.of(real(), ours(), real())) {
                 int member = cluster.prepare(names.around(server));
                 String host = "m" + member + ".d.test";
@@ -67,7 +67,7 @@ class NameResolutionTest {
     @Tag("comparisons")
     void shouldRefuseRecordsAsEtcdDoes() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             List<List<String>> errors = new ArrayList<>();
             for (Path server : List.of(real(), ours())) {
                 int member = cluster.prepare(names.around(server));
@@ -96,7 +96,7 @@ class NameResolutionTest {
     @Test
     void shouldExpectCertificatesForTheDomain() throws GeneralSecurityException, IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             Authority authority = new Authority();
             Path trusted = directory.resolve("ca.pem");
             Path store = directory.resolve("ca.p12");
@@ -137,7 +137,7 @@ class NameResolutionTest {
     @Tag("long")
     @Tag("comparisons")
     void shouldReportMismatchedUrlsAsEtcdDoes() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real())) {
             assertThat(cluster.ctl(0, "member", "add", "m1", "--peer-urls=http://127.0.0.1:2")
                             .exit())
                     .isZero();
@@ -168,7 +168,7 @@ class NameResolutionTest {
     @Test
     void shouldFindTheSameUrlsBehindNamesAndAddresses() throws IOException {
         try (OwnResolver names = OwnResolver.start(directory);
-                LocalCluster cluster = LocalCluster.empty(directory)) {
+                ProcessCluster cluster = ProcessCluster.empty(directory)) {
             for (Path server : List.of(real(), ours())) {
                 int member = cluster.prepare(names.around(server));
                 names.server.host("m" + member + ".d.test", "127.0.0.1");
@@ -201,7 +201,7 @@ class NameResolutionTest {
         }
     }
 
-    private static String named(LocalCluster cluster, int member) {
+    private static String named(ProcessCluster cluster, int member) {
         return "http://m" + member + ".d.test:" + port(cluster.member(member));
     }
 

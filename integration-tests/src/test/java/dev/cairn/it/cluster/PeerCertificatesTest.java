@@ -4,7 +4,7 @@ import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
@@ -158,29 +158,25 @@ class PeerCertificatesTest {
 
     @Test
     void shouldFormAClusterWithEtcdUnderAllRules() throws GeneralSecurityException, IOException {
-        try (LocalCluster cluster = LocalCluster.empty(directory)) {
+        try (ProcessCluster cluster = ProcessCluster.empty(directory)) {
             for (Path server : List.of(real(), ours(), real())) {
                 cluster.prepare(server);
             }
-            List<String> initialCluster = new ArrayList<>();
-            for (int i = 0; i < 3; i++) {
-                initialCluster.add("m" + i + "=" + secure(cluster.member(i)));
-            }
+
             for (int i = 0; i < 3; i++) {
                 Path certificate = directory.resolve("m" + i + ".pem");
                 Path key = directory.resolve("m" + i + ".key");
                 Authority.write(authority.issue("member", "127.0.0.1", "h" + i + ".invalid"), certificate, key);
                 cluster.member(i)
-                        .withFlags(
-                                "--name=m" + i,
-                                "--initial-cluster=" + String.join(",", initialCluster),
-                                "--listen-peer-urls=" + secure(cluster.member(i)),
-                                "--initial-advertise-peer-urls=" + secure(cluster.member(i)),
+                        .withPeerTls(List.of(
                                 "--peer-trusted-ca-file=" + directory.resolve("ca.pem"),
                                 "--peer-client-cert-auth",
                                 "--peer-cert-allowed-cn=other,member",
                                 "--peer-cert-file=" + certificate,
-                                "--peer-key-file=" + key);
+                                "--peer-key-file=" + key));
+            }
+            for (int i = 0; i < 3; i++) {
+                cluster.member(i).withFlags(cluster.flags(i, "new"));
             }
             cluster.start(0, 1, 2);
             cluster.makeLeader(1);
@@ -197,7 +193,7 @@ class PeerCertificatesTest {
     }
 
     private List<String> taken(Path make, String... more) {
-        try (LocalCluster cluster = LocalCluster.empty(directory)) {
+        try (ProcessCluster cluster = ProcessCluster.empty(directory)) {
             ServerProcess member = cluster.member(cluster.prepare(make));
             List<String> flags = new ArrayList<>(List.of(
                     "--initial-cluster=default=" + secure(member),

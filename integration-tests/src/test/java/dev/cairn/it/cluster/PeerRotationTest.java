@@ -4,7 +4,7 @@ import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.tls.Replacement;
@@ -56,7 +56,7 @@ class PeerRotationTest {
     void shouldReplaceTheAuthorityWithoutOneFailure() throws Exception {
         Authority old = new Authority("old");
         Authority next = new Authority("next");
-        try (LocalCluster cluster = LocalCluster.empty(directory)) {
+        try (ProcessCluster cluster = ProcessCluster.empty(directory)) {
             for (int i = 0; i < MEMBERS; i++) {
                 old.write(file(i, "ca"));
                 Authority.write(old.issue("member", "127.0.0.1"), file(i, "crt"), file(i, "key"));

@@ -4,7 +4,7 @@ import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -69,7 +69,7 @@ class PlatformsTest {
         Command.Result prepared = run(variables, "CAIRN_PREPARE=yes");
         assertThat(prepared.success() + prepared.err()).hasLineCount(1).contains("created the class cache");
 
-        try (LocalCluster cluster = bootstrapWith(variables)) {
+        try (ProcessCluster cluster = bootstrapWith(variables)) {
             writeRestartAndCompare(cluster);
             for (int i = 0; i < cluster.size(); i++) {
                 assertThat(maps(cluster.member(i))).contains(jdk.toRealPath().toString(), cache + "/classes-");
@@ -124,7 +124,7 @@ class PlatformsTest {
 
     @Test
     void shouldServeWithoutUnsafe() throws Exception {
-        try (LocalCluster cluster = bootstrapWith(Map.of(
+        try (ProcessCluster cluster = bootstrapWith(Map.of(
                 "CAIRN_JAVA_HOME",
                 newestJdk(),
                 "CAIRN_CACHE",
@@ -156,7 +156,7 @@ class PlatformsTest {
         assertThat(jdks()).isNotEmpty();
         // An emulated member is about twenty times slower.
         List<String> patient = List.of("--heartbeat-interval=500", "--election-timeout=5000");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, patient, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, patient, ours(), ours(), ours())) {
             ServerProcess moved = cluster.member(0);
             write(cluster, "before/");
 
@@ -196,8 +196,8 @@ class PlatformsTest {
                 .await(LIMIT);
     }
 
-    private LocalCluster bootstrapWith(Map<String, String> variables) {
-        return LocalCluster.bootstrap(
+    private ProcessCluster bootstrapWith(Map<String, String> variables) {
+        return ProcessCluster.bootstrap(
                 directory, List.of(), member -> member.withVariables(variables), ours(), ours(), ours());
     }
 
@@ -210,20 +210,20 @@ class PlatformsTest {
     }
 
     /** The long value is compressed, which takes another native library. */
-    private static void write(LocalCluster cluster, String prefix) throws Exception {
+    private static void write(ProcessCluster cluster, String prefix) throws Exception {
         cluster.client(0).put(prefix, "long value ".repeat(1000));
         cluster.client(0).putMany(prefix, KEYS, 20);
         cluster.awaitEqualStores();
     }
 
-    private static void writeRestartAndCompare(LocalCluster cluster) throws Exception {
+    private static void writeRestartAndCompare(ProcessCluster cluster) throws Exception {
         cluster.awaitLeader();
         write(cluster, "before/");
         int hash = cluster.client(0).hashKv(0).getHash();
 
         cluster.member(0).kill();
-        cluster.member(1).terminate(LocalCluster.LIMIT);
-        cluster.member(2).terminate(LocalCluster.LIMIT);
+        cluster.member(1).terminate(ProcessCluster.LIMIT);
+        cluster.member(2).terminate(ProcessCluster.LIMIT);
         cluster.start(0, 1, 2);
         cluster.awaitEqualStores();
         assertThat(cluster.client(0).hashKv(0).getHash()).isEqualTo(hash);

@@ -1,6 +1,6 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static java.util.Objects.requireNonNull;
@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
@@ -55,7 +55,7 @@ class PrefixQuotaTest {
     void shouldEnforceQuotasAfterASnapshotAndARestore() {
         Path backup = directory.resolve("backup.db");
         List<String> flags = List.of("--snapshot-catchup-entries=1", "--accounting-prefixes=/team/,/none/");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, flags, ours(), ours(), ours())) {
             cluster.makeLeader(0);
             cluster.ctl(0, "put", "/team/a", "1").success();
             utl(cluster.member(0), "quota set /team/ --max-keys=100").success();
@@ -105,8 +105,8 @@ class PrefixQuotaTest {
     /** One member gets the quota and the history by a snapshot, and one counts them again after a crash. */
     @Test
     void shouldLimitHistoryAndGrantAMarginAlikeOnAllMembers() {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of("--snapshot-catchup-entries=1"), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of("--snapshot-catchup-entries=1"), ours(), ours(), ours())) {
             cluster.makeLeader(0);
             cluster.client(0).put("/team/pod", "x".repeat(991));
             assertThat(utl(cluster.member(0), "quota set /team/ --max-bytes=1kB")
@@ -151,7 +151,7 @@ class PrefixQuotaTest {
     @Test
     void shouldShowAQuotaOnlyToThoseWhoMayReadItsPrefix() throws Exception {
         List<String> flags = List.of("--accounting-prefixes=/team/", "--bcrypt-cost=4");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, flags, ours())) {
             ServerProcess member = cluster.member(0);
             utl(member, "quota set /team/ --max-keys=1").success();
             utl(member, "quota set /hidden/ --max-keys=1").success();
@@ -178,7 +178,7 @@ class PrefixQuotaTest {
 
     @Test
     void shouldCountAPrefixThatIsTooLargeForTheShortWay() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             cluster.client(0).putMany("/large/", 21_000);
 
             assertThat(utl(cluster.member(0), "top /large/ -w json").success()).contains("\"keys\":21000,");
@@ -187,7 +187,7 @@ class PrefixQuotaTest {
 
     @Test
     void shouldRefuseAV2WriteWithoutLeavingItsLease() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             ServerProcess member = cluster.member(0);
             utl(member, "quota set /_cairn/v2/keys/team/ --max-bytes=1").success();
 
@@ -212,14 +212,14 @@ class PrefixQuotaTest {
     @Tag("mixes")
     void shouldSuspendTheQuotasOfABackupUntilTheLastEtcdHasMoved() {
         Path backup = directory.resolve("backup.db");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory.resolve("first"), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory.resolve("first"), ours())) {
             utl(cluster.member(0), "quota set /team/ --max-keys=2").success();
             utl(cluster.member(0), "quota set /" + "p".repeat(1023) + " --max-keys=1")
                     .success();
             cluster.ctl(0, "put", "/team/a", "1").success();
             cluster.ctl(0, "snapshot", "save", backup.toString()).success();
         }
-        try (LocalCluster cluster = restore(backup, Etcdutl::real, ours(), real())) {
+        try (ProcessCluster cluster = restore(backup, Etcdutl::real, ours(), real())) {
             moveTheLastEtcd(cluster);
         }
     }
@@ -228,7 +228,7 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldSuspendTheQuotasOfAnEarlierBackupInTheRestore() throws IOException {
-        try (LocalCluster cluster = restore(earlierBackup(), Etcdutl::ours, ours(), real())) {
+        try (ProcessCluster cluster = restore(earlierBackup(), Etcdutl::ours, ours(), real())) {
             moveTheLastEtcd(cluster);
         }
     }
@@ -238,7 +238,7 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldSuspendTheQuotasOfAnEarlierBackupThatEtcdHasIgnored() throws Exception {
-        try (LocalCluster cluster = restore(earlierBackup(), Etcdutl::real, real(), real(), real())) {
+        try (ProcessCluster cluster = restore(earlierBackup(), Etcdutl::real, real(), real(), real())) {
             cluster.restartAs(0, ours());
             cluster.makeLeader(1);
             cluster.client(0).putMany("/team/before-", 3);
@@ -261,13 +261,13 @@ class PrefixQuotaTest {
         return backup;
     }
 
-    private LocalCluster restore(Path backup, Function<String[], Command.Result> tool, Path... servers) {
+    private ProcessCluster restore(Path backup, Function<String[], Command.Result> tool, Path... servers) {
         List<String> flags = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
-        return LocalCluster.restore(directory, flags, backup, tool, servers);
+        return ProcessCluster.restore(directory, flags, backup, tool, servers);
     }
 
     /** Member 1 is the only etcd. The quota of /team/ is two keys, and the prefix has at least one. */
-    private static void moveTheLastEtcd(LocalCluster cluster) {
+    private static void moveTheLastEtcd(ProcessCluster cluster) {
         for (int i = 0; i < 4; i++) {
             cluster.client(i % 2).put("/team/beyond-" + i, "v");
         }
@@ -289,7 +289,7 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldNotLetAnEtcdPassOnTheEntriesOfAFormerQuota() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             ServerProcess first = cluster.member(0);
             utl(first, "quota set /team/ --max-keys=1").success();
             cluster.ctl(0, "put", "/team/a", "1").success();
@@ -312,8 +312,8 @@ class PrefixQuotaTest {
     @Tag("long")
     @Tag("mixes")
     void shouldNotExportALogWithAQuotaThatIsNotAppliedYet() {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours())) {
             ServerProcess member = cluster.member(0);
             cluster.ctl(0, "put", "/team/a", "1").success();
             FailPointControl.set(member, "beforeApplyOneEntryNormal", "panic");
@@ -328,7 +328,7 @@ class PrefixQuotaTest {
 
     @Test
     void shouldNameTheMemberThatRunsEtcd() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), real())) {
             assertThat(utl(cluster.member(0), "quota set /team/ --max-keys=1").err())
                     .contains("(" + cluster.id(1) + ") runs etcd 3.7");
 
@@ -339,7 +339,7 @@ class PrefixQuotaTest {
     /** The leader's log still holds the changes of the quota, and a write that it has refused. */
     @Test
     void shouldKeepAnEtcdOutThatJoinsLater() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             ServerProcess first = cluster.member(0);
             utl(first, "quota set /team/ --max-keys=1").success();
             ServerProcess etcd = cluster.member(cluster.prepare(real()));

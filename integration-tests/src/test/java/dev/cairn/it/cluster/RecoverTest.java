@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
@@ -37,8 +37,8 @@ class RecoverTest {
     @Test
     @MostlyWaits
     void shouldRecoverTheNewestLogAndKeepTheOldMembersOut() throws IOException {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
             cluster.makeLeader(0);
             StubClient leader = cluster.client(0);
             long oldCluster = leader.status().getHeader().getClusterId();
@@ -146,7 +146,7 @@ class RecoverTest {
     }
 
     /** Runs the steps that the output has for this member. */
-    private static void rejoin(LocalCluster cluster, int member, String output) {
+    private static void rejoin(ProcessCluster cluster, int member, String output) {
         List<String> steps = output.lines()
                 .dropWhile(line -> !line.startsWith("To add m" + member))
                 .skip(1)
@@ -169,7 +169,7 @@ class RecoverTest {
     @Test
     @MostlyWaits
     void shouldTurnAStandbyIntoACluster() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             int standby = ReplicaTest.addReplica(cluster, "--replica");
             Etcdutl.ours(
                             "quota",
@@ -233,7 +233,7 @@ class RecoverTest {
                 Stream.concat(Stream.of("recover"), Stream.of(arguments)).toArray(String[]::new));
     }
 
-    private static String data(LocalCluster cluster, int member) {
+    private static String data(ProcessCluster cluster, int member) {
         return cluster.member(member).dataDirectory().toString();
     }
 

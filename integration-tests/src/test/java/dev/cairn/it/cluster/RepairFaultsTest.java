@@ -6,13 +6,13 @@ import static dev.cairn.it.cluster.Repairs.assertWhole;
 import static dev.cairn.it.cluster.Repairs.awaitLine;
 import static dev.cairn.it.cluster.Repairs.awaitVoter;
 import static dev.cairn.it.cluster.Repairs.count;
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
-import dev.cairn.it.kit.PeerTls;
+import dev.cairn.it.kit.PeerTlsMode;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
@@ -38,8 +38,8 @@ class RepairFaultsTest {
 
     @Test
     void shouldResumeAfterACrashOfTheMemberAtEachStep() throws IOException {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(cluster);
             ServerProcess member = cluster.member(2);
             Repairs.damageLog(member);
@@ -70,7 +70,7 @@ class RepairFaultsTest {
 
     @Test
     void shouldResumeAfterACrashOfThePeerAtEachStep() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(
                 directory, List.of(FLAG, EMPTY_FLAG), ServerProcess::withFailPoints, ours(), ours(), ours())) {
             Repairs.fill(cluster);
             ServerProcess member = cluster.member(2);
@@ -101,7 +101,8 @@ class RepairFaultsTest {
     @Test
     void shouldRepairTwoOfFiveOneAfterTheOther() {
         List<String> flags = List.of(FLAG, EMPTY_FLAG, "--max-learners=3", "--strict-reconfig-check=false");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours(), ours(), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, flags, ours(), ours(), ours(), ours(), ours())) {
             Repairs.fill(cluster);
             for (int i : List.of(3, 4)) {
                 cluster.member(i).kill();
@@ -126,8 +127,8 @@ class RepairFaultsTest {
      */
     @Test
     void shouldRepairAgainAMemberThatHasBootstrappedTheClusterAnew() {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(cluster);
             ServerProcess member = cluster.member(2);
             member.kill();
@@ -152,7 +153,7 @@ class RepairFaultsTest {
     void shouldReceiveTheStoreOfALeaderThatKnowsNoRepairs() throws Exception {
         Path leader = Path.of(System.getProperty("cairn.repair.leader", real().toString()));
         List<String> flags = List.of("--snapshot-count=100", "--snapshot-catchup-entries=20");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, leader, ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, flags, leader, ours(), ours())) {
             cluster.client(0).putMany("many", 2500);
             Repairs.fill(cluster);
             cluster.makeLeader(0);
@@ -171,7 +172,7 @@ class RepairFaultsTest {
 
     @Test
     void shouldReplaceAReplicaByAReplica() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
             cluster.client(0).put("marked", Repairs.VALUE);
             int number = cluster.prepare(ours());
             ServerProcess replica = cluster.member(number);
@@ -207,7 +208,8 @@ class RepairFaultsTest {
                 "--peer-cert-file=" + directory.resolve("crt"),
                 "--peer-key-file=" + directory.resolve("key"),
                 "--peer-trusted-ca-file=" + directory.resolve("ca.crt"));
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, PeerTls.FILES, ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, flags, PeerTlsMode.FILES, ours(), ours(), ours())) {
             Repairs.fill(cluster);
             ServerProcess member = cluster.member(2);
             member.kill();
@@ -225,7 +227,7 @@ class RepairFaultsTest {
         }
     }
 
-    private String[] withClientCertificate(LocalCluster cluster, List<String> flags, String name) {
+    private String[] withClientCertificate(ProcessCluster cluster, List<String> flags, String name) {
         List<String> all = new ArrayList<>(flags);
         all.add("--peer-client-cert-file=" + directory.resolve(name + ".crt"));
         all.add("--peer-client-key-file=" + directory.resolve(name + ".key"));

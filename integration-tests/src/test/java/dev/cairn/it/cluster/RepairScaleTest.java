@@ -4,13 +4,9 @@ import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -43,7 +39,7 @@ class RepairScaleTest {
         // With a short log, the learner receives the store, as it does in a cluster that has run for some time.
         List<String> flags =
                 List.of(Repairs.FLAG, Repairs.EMPTY_FLAG, "--snapshot-count=1000", "--snapshot-catchup-entries=500");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, flags, ours(), ours(), ours())) {
             cluster.makeLeader(0);
             Random random = new Random(1);
             byte[] value = new byte[VALUE_BYTES];
@@ -81,24 +77,15 @@ class RepairScaleTest {
 
     /** Returns the number of rounds; throws the first error. */
     private static long writeAndRead(ServerProcess member, AtomicBoolean done) {
-        ManagedChannel channel =
-                NettyChannelBuilder.forTarget(member.target()).usePlaintext().build();
-        try {
-            ByteString key = ByteString.copyFromUtf8(member.target());
+        try (StubClient client = StubClient.of(member).withDeadline(Duration.ofSeconds(10))) {
+
             long rounds = 0;
             while (!done.get()) {
-                KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofSeconds(10));
-                ByteString value = ByteString.copyFromUtf8(Long.toString(++rounds));
-                var ignored = kv.put(
-                        PutRequest.newBuilder().setKey(key).setValue(value).build());
-                assertThat(kv.range(RangeRequest.newBuilder().setKey(key).build())
-                                .getKvs(0)
-                                .getValue())
-                        .isEqualTo(value);
+                String value = Long.toString(++rounds);
+                client.put(member.target(), value);
+                assertThat(client.values(member.target(), "")).containsExactly(value);
             }
             return rounds;
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

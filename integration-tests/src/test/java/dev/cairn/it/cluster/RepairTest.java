@@ -6,14 +6,14 @@ import static dev.cairn.it.cluster.Repairs.VALUE;
 import static dev.cairn.it.cluster.Repairs.assertWhole;
 import static dev.cairn.it.cluster.Repairs.awaitLine;
 import static dev.cairn.it.cluster.Repairs.awaitVoter;
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
-import dev.cairn.it.kit.PeerTls;
+import dev.cairn.it.kit.PeerTlsMode;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Http;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
@@ -42,8 +42,8 @@ class RepairTest {
 
     @Test
     void shouldRepairARunningLeaderAndAnEmptiedMemberInTheirProcesses() {
-        try (LocalCluster cluster =
-                LocalCluster.unstarted(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.unstarted(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             // The second initial member meets a member without a quorum, and the third one a cluster that serves.
             CompletableFuture<Void> first = CompletableFuture.runAsync(() -> cluster.start(0));
             await().atMost(LIMIT)
@@ -88,8 +88,8 @@ class RepairTest {
     @Tag("long")
     @Tag("mixes")
     void shouldRepairBesideAnEtcdLeaderWithUsersCertificatesAndAnAlarm() throws IOException {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(), PeerTls.FILES, real(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(), PeerTlsMode.FILES, real(), ours(), ours())) {
             Repairs.fill(cluster);
             cluster.makeLeader(0);
             String alarm = "{\"action\":\"ACTIVATE\",\"alarm\":\"CORRUPT\",\"memberID\":\""
@@ -119,7 +119,7 @@ class RepairTest {
     @Tag("long")
     @Tag("faults")
     void shouldRepairWithUsersAndAuditEachChange() throws IOException {
-        try (LocalCluster cluster = LocalCluster.unstarted(directory, List.of(), ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.unstarted(directory, List.of(), ours(), ours(), ours())) {
             for (int i = 0; i < cluster.size(); i++) {
                 String audit = "--audit-log=" + directory.resolve("audit" + i);
                 cluster.member(i).withFlags(cluster.flags(i, "new", FLAG, EMPTY_FLAG, audit, "--bcrypt-cost=4"));
@@ -152,8 +152,8 @@ class RepairTest {
     @Tag("long")
     @Tag("faults")
     void shouldReplaceAnOlderCopyAndAVolumeThatReturnsAfterItsRepair() throws IOException {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             cluster.makeLeader(0);
             ServerProcess member = cluster.member(2);
             Path ids = member.dataDirectory().resolve("member/wal/directory-ids");
@@ -190,8 +190,8 @@ class RepairTest {
 
     @Test
     void shouldKeepItsFilesWithoutAQuorumAndStayOutAfterItsRemoval() throws IOException {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours(), ours(), ours())) {
             Repairs.fill(cluster);
             String id = cluster.id(2);
             ServerProcess damaged = cluster.member(2);
@@ -224,7 +224,7 @@ class RepairTest {
 
     @Test
     void shouldLeaveAMissingVolumeAndAMemberThatNoStoreCouldReach() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG), ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(FLAG), ours(), ours(), ours())) {
             Repairs.fill(cluster);
             cluster.makeLeader(0);
             List<String> before = Repairs.members(cluster, 0);
@@ -248,7 +248,7 @@ class RepairTest {
 
     @Test
     void shouldLeaveTheOnlyMemberAlone() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
             ServerProcess member = cluster.member(0);
             cluster.client(0).put("marked", VALUE);
             cluster.client(0).put("later", "v".repeat(5000));

@@ -1,9 +1,9 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -55,7 +55,7 @@ final class Repairs {
     }
 
     /** Writes {@link #VALUE}, and more after it so that its damage does not look like a torn end. */
-    static void fill(LocalCluster cluster) {
+    static void fill(ProcessCluster cluster) {
         cluster.client(0).put("marked", VALUE);
         for (int i = 0; i < 30; i++) {
             cluster.client(0).put("k" + i, "v".repeat(200));
@@ -76,12 +76,12 @@ final class Repairs {
     }
 
     /** The rows of {@code etcdctl member list}. */
-    static List<String> members(LocalCluster cluster, int asked) {
+    static List<String> members(ProcessCluster cluster, int asked) {
         return cluster.ctlUntilDone(asked, "member", "list").lines().toList();
     }
 
     /** Checks that every process is a voter under its name and URL, and has the data. */
-    static void assertWhole(LocalCluster cluster) {
+    static void assertWhole(ProcessCluster cluster) {
         List<String> members = members(cluster, 0);
         assertThat(members).hasSize(cluster.size());
         for (int i = 0; i < cluster.size(); i++) {

@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
@@ -27,7 +27,7 @@ class ReplicaTest {
     Path directory;
 
     /** Adds a replica through the first member and starts it; returns its number. */
-    static int addReplica(LocalCluster cluster, String... flags) {
+    static int addReplica(ProcessCluster cluster, String... flags) {
         int replica = cluster.prepare(ours());
         ServerProcess process = cluster.member(replica);
         cluster.changeUntilDone("member", "add", "m" + replica, "--learner", "--peer-urls=" + process.peerUrl());
@@ -39,7 +39,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldServeBesideEtcd() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real(), real(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real(), real(), real())) {
             int replica = addReplica(cluster, "--replica");
             assertServes(cluster, replica);
 
@@ -58,7 +58,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldServeBesideCairn() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             assertServes(cluster, addReplica(cluster, "--replica"));
         }
     }
@@ -66,7 +66,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldNotBeReadyWithoutTheLeaderAndVoteOnlyWhenPromoted() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             int number = addReplica(cluster, "--replica", "--replica-max-lag=2s");
             ServerProcess replica = cluster.member(number);
             awaitPage(replica, "/readyz?verbose", "200 ", "[+]non_learner ok", "[+]replica_lag ok");
@@ -106,7 +106,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopAndLeaveEtcdAloneIfItsQuotaIsTooSmall() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real())) {
             Path password = Files.writeString(directory.resolve("password"), "secret");
             int number = addReplica(
                     cluster, "--replica", "--quota-backend-bytes=1000000", "--initial-root-password-file=" + password);
@@ -124,7 +124,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldStopAndLeaveEtcdAloneIfItsDataDiffers() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of("--corrupt-check-time=1s"), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of("--corrupt-check-time=1s"), real())) {
             int number = addDamagedLearner(cluster);
             ServerProcess replica = cluster.member(number);
             replica.withProgram(ours())
@@ -143,7 +143,7 @@ class ReplicaTest {
     @Test
     @MostlyWaits
     void shouldRaiseNoAlarmForTheDataOfALearnerUntilItVotes() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of("--corrupt-check-time=1s"), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of("--corrupt-check-time=1s"), ours())) {
             int number = addDamagedLearner(cluster);
             cluster.start(number);
             ServerProcess leader = cluster.member(0);
@@ -164,7 +164,7 @@ class ReplicaTest {
     }
 
     /** Adds an etcd learner, stops it and changes a value in its database; returns its number. */
-    private static int addDamagedLearner(LocalCluster cluster) throws Exception {
+    private static int addDamagedLearner(ProcessCluster cluster) throws Exception {
         cluster.client(0).putMany("before-", 50);
         int number = cluster.prepare(real());
         ServerProcess learner = cluster.member(number);
@@ -180,7 +180,7 @@ class ReplicaTest {
         return number;
     }
 
-    private static void assertStopsAlone(LocalCluster cluster, int number, String reason) {
+    private static void assertStopsAlone(ProcessCluster cluster, int number, String reason) {
         assertThat(cluster.member(number).awaitEnd(LIMIT)).isOne();
         assertThat(cluster.member(number).log()).contains(reason);
         assertThat(cluster.client(0).alarms()).isEmpty();
@@ -188,7 +188,7 @@ class ReplicaTest {
     }
 
     /** Ends with authentication enabled. */
-    private static void assertServes(LocalCluster cluster, int number) {
+    private static void assertServes(ProcessCluster cluster, int number) {
         ServerProcess replica = cluster.member(number);
         StubClient voter = cluster.client(0);
         StubClient client = cluster.client(number);

@@ -5,7 +5,7 @@ import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -27,7 +27,7 @@ class RestoredRevisionTest {
 
     /** Returns the revision of a write after the snapshot. */
     private long saveAndWriteOn() {
-        try (LocalCluster old = LocalCluster.bootstrap(directory.resolve("old"), real())) {
+        try (ProcessCluster old = ProcessCluster.bootstrap(directory.resolve("old"), real())) {
             old.client(0).put("key", "saved");
             old.ctl(0, "snapshot", "save", snapshot().toString()).success();
             old.client(0).put("key", "undone");
@@ -40,8 +40,8 @@ class RestoredRevisionTest {
     void shouldEndOldWatchesAndBeginAtOneRevision(int size) {
         long seen = saveAndWriteOn();
         Path[] servers = Collections.nCopies(size, ours()).toArray(Path[]::new);
-        try (LocalCluster cluster =
-                LocalCluster.restore(directory.resolve("new"), List.of(), snapshot(), Etcdutl::ours, servers)) {
+        try (ProcessCluster cluster =
+                ProcessCluster.restore(directory.resolve("new"), List.of(), snapshot(), Etcdutl::ours, servers)) {
             long first = cluster.client(0).revision();
             assertThat(first).isGreaterThan(seen);
             assertThat(cluster.client(size - 1).revision()).isEqualTo(first);

@@ -3,7 +3,7 @@ package dev.cairn.it.cluster;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
@@ -26,8 +26,8 @@ class SlowApplyRenewalTest {
 
     @Test
     void shouldRenewAllButTheRevokedLease() {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
             int leading = cluster.awaitLeader();
             try (StubClient leader = StubClient.retrying(cluster.member(leading));
                     StubClient follower = StubClient.retrying(cluster.member((leading + 1) % 3))) {

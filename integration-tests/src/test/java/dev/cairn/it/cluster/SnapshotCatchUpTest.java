@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
-import static dev.cairn.it.kit.LocalCluster.poll;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.poll;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -52,19 +52,19 @@ class SnapshotCatchUpTest {
         return ours ? ours() : real();
     }
 
-    private LocalCluster bootstrap(boolean leader, boolean lagging) {
-        LocalCluster cluster = LocalCluster.bootstrap(directory, FLAGS, server(leader), real(), server(lagging));
+    private ProcessCluster bootstrap(boolean leader, boolean lagging) {
+        ProcessCluster cluster = ProcessCluster.bootstrap(directory, FLAGS, server(leader), real(), server(lagging));
         cluster.makeLeader(0);
         return cluster;
     }
 
-    private static void awaitSnapshot(LocalCluster cluster) {
+    private static void awaitSnapshot(ProcessCluster cluster) {
         poll("a snapshot")
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> cluster.member(2).logTail().contains(RECEIVING));
     }
 
-    private static void assertCaughtUp(LocalCluster cluster) {
+    private static void assertCaughtUp(ProcessCluster cluster) {
         cluster.awaitEqualStores();
         for (String table : List.of("lease list", "user list", "member list")) {
             assertThat(cluster.ctlUntilDone(2, table.split(" "))).isEqualTo(cluster.ctlUntilDone(0, table.split(" ")));
@@ -78,7 +78,7 @@ class SnapshotCatchUpTest {
     @ParameterizedTest
     @MethodSource("pairs")
     void shouldCatchUpWhileItServes(boolean leader, boolean lagging) throws Exception {
-        try (LocalCluster cluster = bootstrap(leader, lagging)) {
+        try (ProcessCluster cluster = bootstrap(leader, lagging)) {
             Command watch =
                     Command.start(Command.etcdctl(cluster.member(2), "watch", "--prefix", "missed-", "--rev=2"));
             try {
@@ -106,7 +106,7 @@ class SnapshotCatchUpTest {
 
     @Test
     void shouldLeaveTheSnapshotToAnotherLeaderIfItsStoreIsDamaged() throws Exception {
-        try (LocalCluster cluster = bootstrap(true, false)) {
+        try (ProcessCluster cluster = bootstrap(true, false)) {
             ServerProcess damaged = cluster.member(0);
             Repairs.fill(cluster);
             cluster.member(2).kill();
@@ -125,7 +125,7 @@ class SnapshotCatchUpTest {
 
     @Test
     void shouldNeedNoSnapshotAfterAShortAbsenceByDefault() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), real(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), real(), ours())) {
             cluster.makeLeader(0);
             cluster.member(2).kill();
             cluster.client(0).putMany("missed-", 8000);
@@ -142,7 +142,7 @@ class SnapshotCatchUpTest {
     void shouldRecoverFromKillsWhileItCatchesUp() throws Exception {
         long seed = Seed.choose();
         Random random = new Random(seed);
-        try (LocalCluster cluster = bootstrap(true, true)) {
+        try (ProcessCluster cluster = bootstrap(true, true)) {
             cluster.client(0).putMany("before-", 200);
             cluster.member(2).kill();
             cluster.client(0).putMany("missed-", MISSED);

@@ -1,34 +1,26 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
-import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.CallOptions;
-import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,8 +80,8 @@ class StallTest {
 
     @Test
     void shouldTransferLeadershipWhenTheApplyLoopStalls() {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
             int leader = cluster.awaitLeader();
             ServerProcess stuck = cluster.member(leader);
             FailPointControl.set(stuck, "beforeApplyOneEntryNormal", FOREVER);
@@ -111,8 +103,7 @@ class StallTest {
                 FailPointControl.set(server, "beforeApplyOneEntryNormal", "sleep(200)");
                 List<Future<?>> puts = new ArrayList<>();
                 for (int i = 0; i < 40; i++) {
-                    puts.add(KVGrpc.newFutureStub(client.channel())
-                            .put(PutRequest.newBuilder().setKey(bytes("a")).build()));
+                    puts.add(client.putAsync(putOf("a", "")));
                 }
                 // The last ones may time out.
                 server.await("all puts", LIMIT, () -> puts.stream().allMatch(Future::isDone));
@@ -153,41 +144,31 @@ class StallTest {
     }
 
     private static Iterator<WatchResponse> watchWithLeader(StubClient client) {
-        Metadata metadata = new Metadata();
-        metadata.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+
         return ClientCalls.blockingServerStreamingCall(
-                ClientInterceptors.intercept(client.channel(), MetadataUtils.newAttachHeadersInterceptor(metadata)),
+                client.withHeader("hasleader", "true").channel(),
                 WatchGrpc.getWatchMethod(),
                 CallOptions.DEFAULT.withDeadlineAfter(LIMIT),
-                WatchRequest.newBuilder()
-                        .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes("a")))
-                        .build());
+                watchOf("a"));
     }
 
     @Test
     void shouldRenewAtTheNewLeaderWhenTheOldOneIsFrozen() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             int leader = cluster.awaitLeader();
             StubClient follower = cluster.client((leader + 1) % 3);
             long lease = follower.grant(3);
             // Without the client's retries, and with its stream ended after the request, as the JSON gateway does.
-            ManagedChannel channel = NettyChannelBuilder.forTarget(
-                            cluster.member((leader + 1) % 3).target())
-                    .usePlaintext()
-                    .build();
+
             Supplier<Long> renew = () -> ClientCalls.blockingUnaryCall(
-                            channel,
+                            follower.channel(),
                             LeaseGrpc.getLeaseKeepAliveMethod(),
                             CallOptions.DEFAULT.withDeadlineAfter(LIMIT),
                             LeaseKeepAliveRequest.newBuilder().setID(lease).build())
                     .getTTL();
-            try {
-                assertThat(renew.get()).isEqualTo(3);
-                cluster.signal(leader, "STOP");
-                assertThat(renew.get()).isEqualTo(3);
-            } finally {
-                channel.shutdownNow();
-            }
+            assertThat(renew.get()).isEqualTo(3);
+            cluster.signal(leader, "STOP");
+            assertThat(renew.get()).isEqualTo(3);
         }
     }
 }

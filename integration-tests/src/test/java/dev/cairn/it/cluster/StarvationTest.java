@@ -1,17 +1,16 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,34 +32,31 @@ class StarvationTest {
     @Tag("long")
     @Tag("scale")
     void shouldServeOthersWhileListsAreQueued(@TempDir Path directory) throws Exception {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of("--election-timeout=2000"), ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of("--election-timeout=2000"), ours(), ours(), ours())) {
             ServerProcess leader = cluster.member(cluster.awaitLeader());
-            ManagedChannel busy = NettyChannelBuilder.forTarget(leader.target())
-                    .usePlaintext()
-                    .build();
-            try (StubClient other = StubClient.retrying(leader)) {
+            try (StubClient busy = StubClient.of(leader);
+                    StubClient other = StubClient.retrying(leader)) {
                 other.putMany("/many/", KEYS);
                 other.put("/holder", "v", other.grant(3));
                 AtomicInteger ended = new AtomicInteger();
-                RangeRequest newest = RangeRequest.newBuilder()
-                        .setKey(bytes("/many/"))
-                        .setRangeEnd(bytes("/many0"))
+                RangeRequest newest = prefixOf("/many/")
                         .setLimit(1)
                         .setSerializable(true)
                         .setSortTarget(RangeRequest.SortTarget.MOD)
                         .setSortOrder(RangeRequest.SortOrder.DESCEND)
                         .build();
                 for (int i = 0; i < LISTS; i++) {
-                    KVGrpc.newFutureStub(busy).range(newest).addListener(ended::incrementAndGet, Runnable::run);
+                    KVGrpc.newFutureStub(busy.channel())
+                            .range(newest)
+                            .addListener(ended::incrementAndGet, Runnable::run);
                 }
 
                 RangeRequest oneKey = newest.toBuilder()
                         .setKey(bytes("/many/49999"))
                         .setRangeEnd(bytes("/many/49999a"))
                         .build();
-                assertThat(KVGrpc.newBlockingStub(busy).range(oneKey).getCount())
-                        .isEqualTo(1);
+                assertThat(busy.kv().range(oneKey).getCount()).isEqualTo(1);
                 assertThat(other.values("/many/2", "/many/3")).hasSize(11_111);
                 assertThat(leader.page("/readyz")).isEqualTo("200 ok");
                 leader.await(
@@ -68,8 +64,6 @@ class StarvationTest {
                         LIMIT,
                         () -> other.values("/holder", "").isEmpty());
                 assertThat(ended).as("lists that were answered or refused").hasValueLessThan(LISTS / 2);
-            } finally {
-                busy.shutdownNow();
             }
         }
     }

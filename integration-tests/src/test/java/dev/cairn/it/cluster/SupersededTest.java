@@ -1,12 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.kit.LocalCluster.LIMIT;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.files.Directories;
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
@@ -39,7 +39,7 @@ class SupersededTest {
     @Test
     @MostlyWaits
     void shouldKeepAVoterDownWhoseStandbyWasRecovered() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             int standby = ReplicaTest.addReplica(cluster, "--replica");
             // Commits the members. In its first 100 ms, a member has them only in its log.
             cluster.ctl(standby, "defrag").success();
@@ -66,7 +66,7 @@ class SupersededTest {
     @Test
     @MostlyWaits
     void shouldStopADrillInsteadOfTheClusterThatCallsIt() throws IOException {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             ServerProcess drill = cluster.member(0);
             LostDirectoryTest.awaitAccepted(drill);
             drill.kill();
@@ -92,7 +92,7 @@ class SupersededTest {
     @Test
     @MostlyWaits
     void shouldNotServeTwoClustersThatWereForcedFromOne() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours())) {
             for (int i = 0; i < 2; i++) {
                 cluster.ctl(i, "defrag").success();
             }
@@ -112,7 +112,7 @@ class SupersededTest {
     @Test
     @MostlyWaits
     void shouldForceOnceAndPassTheRecordOn() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             cluster.ctlUntilDone(0, "put", "k", "old");
             for (int i = 0; i < 3; i++) {
                 cluster.member(i).kill();

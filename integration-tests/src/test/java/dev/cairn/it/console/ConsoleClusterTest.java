@@ -3,7 +3,7 @@ package dev.cairn.it.console;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.io.IOException;
@@ -25,7 +25,7 @@ class ConsoleClusterTest {
     @Test
     void shouldNameEachFaultOnTheFirstScreen(@TempDir Path directory) throws IOException {
         try (Browser browser = new Browser(directory);
-                LocalCluster cluster = LocalCluster.bootstrap(directory, ours(), ours(), Programs.real("etcd"))) {
+                ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), Programs.real("etcd"))) {
             cluster.member(0).kill();
             cluster.member(0)
                     .withFlags(
@@ -46,11 +46,11 @@ class ConsoleClusterTest {
         }
     }
 
-    private static String console(LocalCluster cluster, int member) {
+    private static String console(ProcessCluster cluster, int member) {
         return cluster.member(member).clientUrl() + "/console/";
     }
 
-    private static void showsAGoodDay(Browser browser, LocalCluster cluster) throws IOException {
+    private static void showsAGoodDay(Browser browser, ProcessCluster cluster) throws IOException {
         browser.open(console(cluster, 0))
                 .sees("3 of 3 members up", "(this)", "leader", "follower", "etcd", "Cairn", "good")
                 .picture("cluster");
@@ -71,7 +71,7 @@ class ConsoleClusterTest {
         browser.pointAt("//figure/*[name()='svg']").seesPattern("at \\d\\d:\\d\\d:\\d\\d");
     }
 
-    private static void namesAndDisarmsAlarms(Browser browser, LocalCluster cluster) throws IOException {
+    private static void namesAndDisarmsAlarms(Browser browser, ProcessCluster cluster) throws IOException {
         browser.open(console(cluster, 0) + "#keys").sees("no alarms");
         // Incompressible values, so that the store stays full and the alarm does not clear by itself.
         byte[] noise = new byte[25_000];
@@ -101,12 +101,12 @@ class ConsoleClusterTest {
                 .sees("Disarm CORRUPT of m2: done", "no alarms");
     }
 
-    private static String revision(LocalCluster cluster) {
+    private static String revision(ProcessCluster cluster) {
         return cluster.ctlUntilDone(0, "get", "/key", "-w", "fields")
                 .replaceFirst("(?s).*\"Revision\" : (\\d+).*", "$1");
     }
 
-    private static void movesTheLeader(Browser browser, LocalCluster cluster) throws IOException {
+    private static void movesTheLeader(Browser browser, ProcessCluster cluster) throws IOException {
         cluster.makeLeader(0);
         browser.seesAtTop(PROMPT, "leader default")
                 .click("Move leader")
@@ -118,7 +118,7 @@ class ConsoleClusterTest {
         browser.click("Events").sees("NOSPACE", "m1 leads").picture("events");
     }
 
-    private static void namesFrozenMembers(Browser browser, LocalCluster cluster) throws IOException {
+    private static void namesFrozenMembers(Browser browser, ProcessCluster cluster) throws IOException {
         browser.open(console(cluster, 1)).sees("3 of 3 members up");
         cluster.member(0).signal("STOP");
         browser.seesAtTop(PROMPT, "(?s)stuck.*2 of 3 members up");
@@ -131,7 +131,7 @@ class ConsoleClusterTest {
         browser.seesAtTop(PROMPT, "3 of 3 members up");
     }
 
-    private static void namesALostQuorumAtTheLogin(Browser browser, LocalCluster cluster) throws IOException {
+    private static void namesALostQuorumAtTheLogin(Browser browser, ProcessCluster cluster) throws IOException {
         cluster.member(2).kill();
         browser.seesAtTop(PROMPT, "(?s)down.*2 of 3 members up").seesPattern("down\\s+–\\s+no response");
 

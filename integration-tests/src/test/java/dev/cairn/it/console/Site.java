@@ -1,28 +1,25 @@
 package dev.cairn.it.console;
 
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.txnOf;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KeyText;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** A member with the console, plain or with TLS and users. The test's own calls use a second port without TLS. */
 final class Site implements AutoCloseable {
@@ -34,8 +31,7 @@ final class Site implements AutoCloseable {
     final String url;
     final boolean secured;
 
-    private final ManagedChannel channel;
-    private final Metadata headers = new Metadata();
+    private final StubClient client;
 
     Site(Path directory, boolean secured) throws IOException {
         this.secured = secured;
@@ -56,56 +52,32 @@ final class Site implements AutoCloseable {
         }
         url = origin + "/console/";
         server.withFlags(flags.toArray(String[]::new)).start();
-        channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
-        fill();
+        StubClient anonymous = StubClient.of(server);
+        fill(anonymous);
         if (secured) {
             ctl("user add root:secret");
             ctl("auth enable");
-            String token = AuthGrpc.newBlockingStub(channel)
-                    .authenticate(AuthenticateRequest.newBuilder()
-                            .setName("root")
-                            .setPassword("secret")
-                            .build())
-                    .getToken();
-            headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
         }
+        client = secured ? anonymous.withToken(anonymous.logIn("root", "secret")) : anonymous;
     }
 
-    private void fill() {
+    private static void fill(StubClient client) {
         for (int first = 0; first < MANY; first += BATCH) {
-            TxnRequest.Builder txn = TxnRequest.newBuilder();
-            for (int i = first; i < first + BATCH; i++) {
-                txn.addSuccessBuilder()
-                        .getRequestPutBuilder()
-                        .setKey(ByteString.copyFromUtf8("/many/" + (MANY + i)))
-                        .setValue(ByteString.copyFromUtf8("v" + i));
-            }
-            kv().txn(txn.build());
+            client.txn(txnOf(
+                    IntStream.range(first, first + BATCH).mapToObj(i -> putOf("/many/" + (MANY + i), "v" + i))));
         }
-    }
-
-    private KVGrpc.KVBlockingStub kv() {
-        return KVGrpc.newBlockingStub(channel).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     /** Key and value may contain {@code %XX}. Returns the revision. */
     long put(String key, String value) {
-        return kv().put(PutRequest.newBuilder()
-                        .setKey(KeyText.parse(key))
-                        .setValue(KeyText.parse(value))
-                        .build())
-                .getHeader()
-                .getRevision();
+        return client.put(PutRequest.newBuilder().setKey(KeyText.parse(key)).setValue(KeyText.parse(value)));
     }
 
     /** The values under a prefix. */
     List<String> values(String prefix) {
         KeyRange range = KeyRange.ofPrefix(KeyText.parse(prefix));
-        return kv()
-                .range(RangeRequest.newBuilder()
-                        .setKey(range.start())
-                        .setRangeEnd(range.rangeEnd())
-                        .build())
+        return client
+                .get(RangeRequest.newBuilder().setKey(range.start()).setRangeEnd(range.rangeEnd()))
                 .getKvsList()
                 .stream()
                 .map(pair -> KeyText.of(pair.getValue()))
@@ -142,7 +114,7 @@ final class Site implements AutoCloseable {
 
     @Override
     public void close() {
-        channel.shutdownNow();
+        client.close();
         server.close();
     }
 }

@@ -1,29 +1,27 @@
 package dev.cairn.it.crash;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.it.backup.Backups;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
+import dev.cairn.it.kit.WriteLedger;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.format.EtcdRevision;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.testing.Seed;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -64,37 +62,17 @@ class BackupCrashTest {
 
     /** All keys at a revision. */
     private static Map<String, KeyValue> read(ServerProcess server, long revision) {
-        ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
-                .usePlaintext()
-                .maxInboundMessageSize(Integer.MAX_VALUE)
-                .build();
-        try {
-            RangeResponse response = KVGrpc.newBlockingStub(channel)
-                    .range(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFrom(new byte[1]))
-                            .setRangeEnd(ByteString.copyFrom(new byte[1]))
-                            .setRevision(revision)
-                            .build());
+        try (StubClient client = StubClient.of(server).withLargeResponses()) {
+            RangeResponse response = client.get(prefixOf("").setRevision(revision));
             Map<String, KeyValue> keys = new TreeMap<>();
             response.getKvsList().forEach(each -> keys.put(each.getKey().toStringUtf8(), each));
             return keys;
-        } finally {
-            channel.shutdownNow();
         }
     }
 
     private static long currentRevision(ServerProcess server) {
-        ManagedChannel channel =
-                NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
-        try {
-            return KVGrpc.newBlockingStub(channel)
-                    .range(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("none"))
-                            .build())
-                    .getHeader()
-                    .getRevision();
-        } finally {
-            channel.shutdownNow();
+        try (StubClient client = StubClient.of(server).withLargeResponses()) {
+            return client.get("none").getHeader().getRevision();
         }
     }
 
@@ -144,7 +122,7 @@ class BackupCrashTest {
     void shouldGiveBackWhatReadersSawWheneverItIsKilled() throws Exception {
         String replay = Seed.replay(seed);
         Path backups = Files.createDirectory(directory.resolve("backups"));
-        Ledger ledger = new Ledger();
+        WriteLedger ledger = new WriteLedger();
         TreeMap<Long, Map<String, KeyValue>> seen = new TreeMap<>();
         try (ServerProcess server = ServerProcess.prepare(
                 Programs.ours(),
@@ -199,7 +177,7 @@ class BackupCrashTest {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         TreeMap<Long, Map<String, KeyValue>> seen = new TreeMap<>();
         Path ours = Programs.ours();
-        try (LocalCluster cluster = LocalCluster.bootstrap(
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(
                 directory,
                 List.of("--backup-dir=" + backups, "--backup-interval=1h", "--backup-archive"),
                 ours,

@@ -1,5 +1,7 @@
 package dev.cairn.it.crash;
 
+import dev.cairn.it.kit.StoreHistory;
+import dev.cairn.it.kit.WriteLedger;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.mvccpb.Event;
 import java.util.ArrayList;
@@ -29,13 +31,10 @@ final class Chronicle {
     /**
      * Reads again all revisions that cannot have been compacted, and checks the complete history against the ledger.
      */
-    void check(ServerProcess server, Ledger ledger) {
-        History now = History.read(server.target(), compacted + 1);
+    void check(ServerProcess server, WriteLedger ledger) {
+        StoreHistory now = StoreHistory.read(server.target(), compacted + 1);
         events.removeIf(event -> event.getKv().getModRevision() > compacted);
         events.addAll(now.events());
-        History all = new History(now.present(), List.copyOf(events), now.complete());
-        all.check();
-        ledger.verify(all.events());
-        ledger.verifyNothingInvented(all);
+        ledger.check(new StoreHistory(now.present(), List.copyOf(events), now.complete()));
     }
 }

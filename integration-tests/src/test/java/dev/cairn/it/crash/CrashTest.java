@@ -3,6 +3,8 @@ package dev.cairn.it.crash;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.StoreHistory;
+import dev.cairn.it.kit.WriteLedger;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -52,7 +54,7 @@ class CrashTest {
     @Test
     @Tag("smoke")
     void shouldKeepEveryAcknowledgedWriteWhenKilled() throws InterruptedException {
-        Ledger ledger = new Ledger();
+        WriteLedger ledger = new WriteLedger();
         try (ServerProcess server = ServerProcess.prepare(Programs.ours(), directory)) {
             server.start();
             for (int round = 0; round < ROUNDS; round++) {
@@ -71,7 +73,7 @@ class CrashTest {
 
     @Test
     void shouldKeepEveryWriteWhenStoppedInOrder() throws InterruptedException {
-        Ledger ledger = new Ledger();
+        WriteLedger ledger = new WriteLedger();
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory)) {
             try (Writers writers = new Writers(ledger, server.target(), "orderly", WRITERS, random)) {
                 assertThat(writers.awaitAcknowledged(200)).isTrue();
@@ -91,7 +93,7 @@ class CrashTest {
     @Test
     void shouldRepairATornTail() throws InterruptedException {
         Path first = directory.resolve("first");
-        Ledger ledger = fill(first, "acknowledged", 100);
+        WriteLedger ledger = fill(first, "acknowledged", 100);
         Path data = first.resolve("data");
         // Uses a copy: a start alone writes to the log, and the store from before that start is consistent with any
         // later log.
@@ -99,7 +101,7 @@ class CrashTest {
         DataFiles.copy(first, second);
         long from = DataFiles.used(DataFiles.lastSegment(data));
         try (ServerProcess server = ServerProcess.start(Programs.ours(), second)) {
-            Ledger torn = new Ledger();
+            WriteLedger torn = new WriteLedger();
             try (Writers writers = new Writers(torn, server.target(), "torn", WRITERS, random)) {
                 assertThat(writers.awaitAcknowledged(50)).isTrue();
                 server.kill();
@@ -147,7 +149,7 @@ class CrashTest {
     @Test
     void shouldNeverServeWrongDataFromADamagedLog() throws InterruptedException {
         Path image = directory.resolve("image");
-        Ledger ledger = fill(image, "log", 150);
+        WriteLedger ledger = fill(image, "log", 150);
         for (int i = 0; i < FLIPS; i++) {
             Path trial = directory.resolve("trial");
             DataFiles.copy(image, trial);
@@ -165,7 +167,7 @@ class CrashTest {
     void shouldNeverServeWrongDataFromADamagedRecord() throws InterruptedException {
         Path image = directory.resolve("image");
         String round = "store";
-        Ledger ledger = fill(image, round, 150);
+        WriteLedger ledger = fill(image, round, 150);
         List<Long> places = new ArrayList<>();
         for (String text : List.of(round + "/writer", "value ")) {
             places.addAll(DataFiles.places(DataFiles.store(image.resolve("data")), text));
@@ -188,7 +190,7 @@ class CrashTest {
     @Test
     void shouldNeverServeWhatNobodyWroteFromADamagedStore() throws InterruptedException {
         Path image = directory.resolve("image");
-        Ledger ledger = fill(image, "pages", 150);
+        WriteLedger ledger = fill(image, "pages", 150);
         for (int i = 0; i < FLIPS; i++) {
             Path trial = directory.resolve("trial");
             DataFiles.copy(image, trial);
@@ -198,7 +200,7 @@ class CrashTest {
             try (ServerProcess server = ServerProcess.prepare(Programs.ours(), trial)) {
                 if (server.tryStart(START_LIMIT) == null) {
                     try {
-                        ledger.verifyNothingInvented(History.read(server.target()));
+                        ledger.verifyNothingInvented(StoreHistory.read(server.target()));
                     } catch (StatusRuntimeException e) {
                         assertTold(server, damage, e);
                     } catch (AssertionError e) {
@@ -210,7 +212,7 @@ class CrashTest {
         }
     }
 
-    private void startDamaged(Path trial, Ledger ledger, String damage) {
+    private void startDamaged(Path trial, WriteLedger ledger, String damage) {
         try (ServerProcess server = ServerProcess.prepare(Programs.ours(), trial)) {
             String refusal = server.tryStart(START_LIMIT);
             if (refusal != null) {
@@ -245,8 +247,8 @@ class CrashTest {
     }
 
     /** Creates the data directory of a server that was killed with SIGKILL after a number of writes, and a flush. */
-    private Ledger fill(Path at, String round, int writes) throws InterruptedException {
-        Ledger ledger = new Ledger();
+    private WriteLedger fill(Path at, String round, int writes) throws InterruptedException {
+        WriteLedger ledger = new WriteLedger();
         try (ServerProcess server = ServerProcess.start(Programs.ours(), at)) {
             try (Writers writers = new Writers(ledger, server.target(), round, WRITERS, random)) {
                 assertThat(writers.awaitAcknowledged(writes)).isTrue();
@@ -259,12 +261,9 @@ class CrashTest {
         return ledger;
     }
 
-    private void check(ServerProcess server, Ledger ledger, String when) {
+    private void check(ServerProcess server, WriteLedger ledger, String when) {
         try {
-            History history = History.read(server.target());
-            history.check();
-            ledger.verify(history.events());
-            ledger.verifyNothingInvented(history);
+            ledger.check(StoreHistory.read(server.target()));
         } catch (AssertionError e) {
             throw failure(server, when, e);
         }

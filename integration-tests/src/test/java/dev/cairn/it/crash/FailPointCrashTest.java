@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.it.kit.WriteLedger;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.Programs;
@@ -68,7 +69,7 @@ class FailPointCrashTest {
 
     private long seed;
     private Random random = new Random(0);
-    private final Ledger ledger = new Ledger();
+    private final WriteLedger ledger = new WriteLedger();
     private final Chronicle chronicle = new Chronicle();
     private final Map<Long, String> leases = new LinkedHashMap<>();
 

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.WriteLedger;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -45,7 +46,7 @@ class GroupFailPointsTest {
 
     private long seed;
     private Random random = new Random(0);
-    private final Ledger ledger = new Ledger();
+    private final WriteLedger ledger = new WriteLedger();
 
     @BeforeEach
     void chooseSeed() {
@@ -53,11 +54,11 @@ class GroupFailPointsTest {
         random = new Random(seed);
     }
 
-    private LocalCluster bootstrap() {
-        return LocalCluster.bootstrap(directory, FLAGS, ServerProcess::withFailPoints, ours(), ours(), ours());
+    private ProcessCluster bootstrap() {
+        return ProcessCluster.bootstrap(directory, FLAGS, ServerProcess::withFailPoints, ours(), ours(), ours());
     }
 
-    private void write(LocalCluster cluster, int to, String round, int count) throws InterruptedException {
+    private void write(ProcessCluster cluster, int to, String round, int count) throws InterruptedException {
         try (Writers writers = new Writers(ledger, cluster.member(to).target(), round, WRITERS, random)) {
             assertThat(writers.awaitAcknowledged(ledger.acknowledged() + count))
                     .as("%s: writes of %s", replay(), round)
@@ -66,7 +67,7 @@ class GroupFailPointsTest {
     }
 
     /** Sets the fail point on a running member, which reaches it while it serves the cluster. */
-    private void dieAt(LocalCluster cluster, int member, FailPoint point, int writeTo, String round)
+    private void dieAt(ProcessCluster cluster, int member, FailPoint point, int writeTo, String round)
             throws InterruptedException {
         try (Writers writers = new Writers(ledger, cluster.member(writeTo).target(), round, WRITERS, random)) {
             assertThat(writers.awaitAcknowledged(ledger.acknowledged() + WRITES))
@@ -85,7 +86,7 @@ class GroupFailPointsTest {
         assertThat(server.logTail()).contains("panic: failpoint panic: " + point.etcdName());
     }
 
-    private void check(LocalCluster cluster) {
+    private void check(ProcessCluster cluster) {
         cluster.awaitLeader();
         for (int member = 0; member < 3; member++) {
             new Chronicle().check(cluster.member(member), ledger);
@@ -97,7 +98,7 @@ class GroupFailPointsTest {
     @Tag("long")
     @Tag("crashes")
     void shouldLoseNothingWhereverAFollowerDies() throws InterruptedException {
-        try (LocalCluster cluster = bootstrap()) {
+        try (ProcessCluster cluster = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (FailPoint point : List.of(
                         FailPoint.RAFT_BEFORE_FOLLOWER_SEND,
@@ -117,7 +118,7 @@ class GroupFailPointsTest {
 
     @Test
     void shouldLoseNothingWhereverTheLeaderDies() throws InterruptedException {
-        try (LocalCluster cluster = bootstrap()) {
+        try (ProcessCluster cluster = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (FailPoint point : List.of(
                         FailPoint.RAFT_BEFORE_LEADER_SEND, FailPoint.RAFT_BEFORE_SAVE, FailPoint.WAL_BEFORE_SYNC)) {
@@ -156,7 +157,7 @@ class GroupFailPointsTest {
     @Tag("crashes")
     void shouldTakeASnapshotWhereverItDiesOverIt() throws InterruptedException {
         int turn = 0;
-        try (LocalCluster cluster = bootstrap()) {
+        try (ProcessCluster cluster = bootstrap()) {
             for (int round = 0; round < ROUNDS; round++) {
                 for (List<FailPoint> points : List.of(
                         List.of(
@@ -196,7 +197,7 @@ class GroupFailPointsTest {
     @Test
     void shouldRefuseASnapshotWhoseDirectoryCannotBeSynced() throws InterruptedException {
         String point = FailPoint.SNAP_DB_DIR_SYNC_ERROR.etcdName();
-        try (LocalCluster cluster = bootstrap()) {
+        try (ProcessCluster cluster = bootstrap()) {
             cluster.makeLeader(0);
             cluster.member(2).kill();
             write(cluster, 0, point, MISSED);
@@ -217,7 +218,7 @@ class GroupFailPointsTest {
     @Tag("long")
     @Tag("faults")
     void shouldHearNothingWhileItDropsWhatComes() {
-        try (LocalCluster cluster = bootstrap()) {
+        try (ProcessCluster cluster = bootstrap()) {
             cluster.makeLeader(0);
             cluster.ctlUntilDone(0, "put", "key", "before");
             await("the write at m2").atMost(LIMIT).until(() -> ownValue(cluster).equals("before"));
@@ -236,7 +237,7 @@ class GroupFailPointsTest {
     }
 
     /** The value in the third member's own store, whether or not it is connected. */
-    private static String ownValue(LocalCluster cluster) {
+    private static String ownValue(ProcessCluster cluster) {
         return cluster.ctl(2, "get", "--consistency=s", "--print-value-only", "key")
                 .out()
                 .strip();

@@ -1,18 +1,15 @@
 package dev.cairn.it.crash;
 
-import com.google.protobuf.ByteString;
-import dev.cairn.it.crash.Ledger.Effect;
-import dev.cairn.it.crash.Ledger.Write;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.KVGrpc.KVBlockingStub;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RequestOp;
+import static dev.cairn.it.kit.KvRequests.putOf;
+
+import dev.cairn.it.kit.StubClient;
+import dev.cairn.it.kit.WriteLedger;
+import dev.cairn.it.kit.WriteLedger.Effect;
+import dev.cairn.it.kit.WriteLedger.Write;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -29,7 +26,7 @@ import java.util.function.LongSupplier;
  * slow down so that its size does not depend on the speed of the machine.
  */
 final class Writers implements AutoCloseable {
-    private static final long CALL_LIMIT_SECONDS = 10;
+    private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
     private static final long STOP_LIMIT_MILLIS = 20_000;
     private static final long ACKNOWLEDGE_LIMIT_MILLIS = 60_000;
     private static final int TXN_KEYS_MAX = 5;
@@ -37,21 +34,20 @@ final class Writers implements AutoCloseable {
     private static final int FAST_WRITES = 500;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
-    private final Ledger ledger;
+    private final WriteLedger ledger;
     private final AtomicBoolean stopped = new AtomicBoolean();
     private final List<Thread> threads = new ArrayList<>();
-    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final List<StubClient> clients = new ArrayList<>();
 
     /** @param round makes the keys and values of these writers different from those of any others */
-    Writers(Ledger ledger, String target, String round, int count, Random random) {
+    Writers(WriteLedger ledger, String target, String round, int count, Random random) {
         this.ledger = ledger;
         for (int i = 0; i < count; i++) {
-            ManagedChannel channel =
-                    NettyChannelBuilder.forTarget(target).usePlaintext().build();
-            channels.add(channel);
+            StubClient client = StubClient.of(target).withDeadline(CALL_LIMIT);
+            clients.add(client);
             Random own = new Random(random.nextLong());
             String prefix = round + "/writer" + i + "/";
-            Thread thread = new Thread(() -> write(KVGrpc.newBlockingStub(channel), prefix, own), prefix);
+            Thread thread = new Thread(() -> write(client, prefix, own), prefix);
             threads.add(thread);
             thread.start();
         }
@@ -77,25 +73,23 @@ final class Writers implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new AssertionError("Interrupted while stopping the writers", e);
         } finally {
-            channels.forEach(ManagedChannel::shutdownNow);
+            clients.forEach(StubClient::close);
         }
     }
 
-    private void write(KVBlockingStub kv, String prefix, Random random) {
+    private void write(StubClient client, String prefix, Random random) {
         Deque<String> present = new ArrayDeque<>();
         for (int number = 0; !stopped.get(); number++) {
             if (number >= FAST_WRITES) {
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
             String key = prefix + number;
-            KVBlockingStub limited = kv.withDeadlineAfter(CALL_LIMIT_SECONDS, TimeUnit.SECONDS);
+
             int dice = random.nextInt(10);
             boolean answered;
             if (dice < 6) {
                 String value = value(number, random);
-                answered = attempt(
-                        List.of(Effect.put(key, value)),
-                        () -> limited.put(put(key, value)).getHeader().getRevision());
+                answered = attempt(List.of(Effect.put(key, value)), () -> client.put(key, value));
                 present.add(key);
             } else if (dice < 8 || present.isEmpty()) {
                 List<Effect> effects = new ArrayList<>();
@@ -104,20 +98,15 @@ final class Writers implements AutoCloseable {
                     String part = key + "." + i;
                     String value = value(number, random);
                     effects.add(Effect.put(part, value));
-                    txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(part, value)));
+                    txn.addSuccessBuilder().setRequestPut(putOf(part, value));
                 }
-                TxnRequest request = txn.build();
-                answered =
-                        attempt(effects, () -> limited.txn(request).getHeader().getRevision());
+
+                answered = attempt(effects, () -> client.txn(txn).getHeader().getRevision());
             } else {
                 String victim = present.removeFirst();
                 answered = attempt(
                         List.of(Effect.delete(victim)),
-                        () -> limited.deleteRange(DeleteRangeRequest.newBuilder()
-                                        .setKey(ByteString.copyFromUtf8(victim))
-                                        .build())
-                                .getHeader()
-                                .getRevision());
+                        () -> client.delete(victim).getHeader().getRevision());
             }
             if (!answered) {
                 return;
@@ -136,13 +125,6 @@ final class Writers implements AutoCloseable {
             }
             return false;
         }
-    }
-
-    private static PutRequest put(String key, String value) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8(value))
-                .build();
     }
 
     private static String value(int number, Random random) {

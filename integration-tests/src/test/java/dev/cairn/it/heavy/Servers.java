@@ -1,7 +1,7 @@
 package dev.cairn.it.heavy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.proxy.ProxyProcess;
@@ -31,7 +31,7 @@ final class Servers implements Closeable {
     private final Load load;
     private final Path directory;
     private final Map<String, String> variables;
-    private final LocalCluster cluster;
+    private final ProcessCluster cluster;
     private final List<Integer> tlsPorts = new ArrayList<>();
     private final List<ServerProcess> members = new ArrayList<>();
     private final Map<Load.Route, ProxyProcess> proxies = new HashMap<>();
@@ -46,7 +46,7 @@ final class Servers implements Closeable {
                 "-XX:MaxRAM=" + load.memoryMib() + "m " + load.cores().javaOption(),
                 "GOMAXPROCS",
                 Integer.toString(load.cores().count()));
-        cluster = LocalCluster.empty(directory);
+        cluster = ProcessCluster.empty(directory);
     }
 
     /** Starts the members. If the load has one that catches up, it is stopped again. */

@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.heavy.Case.Ending;
 import dev.cairn.it.heavy.Case.Stage;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Http;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.proxy.ProxyProcess;
 import dev.cairn.testing.Ports;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,8 +53,8 @@ final class Site implements AutoCloseable {
     private static final String FIRST_CALLS = "v2/set|.*/Status|.*Watch/Watch|.*/LeaseKeepAlive";
 
     private final Path directory;
-    private final LocalCluster cluster;
-    private final ManagedChannel channel;
+    private final ProcessCluster cluster;
+    private final StubClient client;
     private final StoredKeys keys;
     private final List<Integer> tlsPorts = List.of(Ports.next(), Ports.next());
     private final List<ProxyProcess> proxies = new ArrayList<>();
@@ -64,12 +63,10 @@ final class Site implements AutoCloseable {
 
     Site(Path directory) {
         this.directory = directory;
-        cluster = LocalCluster.empty(directory);
+        cluster = ProcessCluster.empty(directory);
         MEMBERS.forEach(number -> cluster.prepare(Programs.ours()));
-        channel = NettyChannelBuilder.forTarget(cluster.member(LEADER).target())
-                .usePlaintext()
-                .build();
-        keys = new StoredKeys(channel, LIMIT);
+        client = StubClient.of(cluster.member(LEADER)).withDeadline(LIMIT);
+        keys = new StoredKeys(client);
     }
 
     /** Starts the processes, stores the data, and records the idle state. */
@@ -187,12 +184,8 @@ final class Site implements AutoCloseable {
     }
 
     private static void checkServing(int port) {
-        ManagedChannel polite =
-                NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
-        try {
-            new StoredKeys(polite, LIMIT).writeAndRead();
-        } finally {
-            polite.shutdownNow();
+        try (StubClient polite = StubClient.of("127.0.0.1:" + port).withDeadline(LIMIT)) {
+            new StoredKeys(polite).writeAndRead();
         }
     }
 
@@ -218,7 +211,7 @@ final class Site implements AutoCloseable {
 
     @Override
     public void close() {
-        channel.shutdownNow();
+        client.close();
         proxies.forEach(ProxyProcess::close);
         cluster.close();
     }

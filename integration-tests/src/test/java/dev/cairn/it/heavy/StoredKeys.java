@@ -4,31 +4,16 @@ import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.proto.authpb.Permission;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.v3electionpb.CampaignRequest;
 import dev.cairn.proto.v3electionpb.ElectionGrpc;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
-import io.grpc.ClientInterceptors;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.time.Duration;
 import java.util.Random;
 
 /**
@@ -55,21 +40,13 @@ final class StoredKeys {
     private static final int LEASED_KEYS = 1000;
     private static final int LEASED_KEY_BYTES = 1000;
 
-    private final Channel channel;
-    private final KVGrpc.KVBlockingStub kv;
+    private final StubClient client;
     private long oldestRevision;
     private long leaderRevision;
 
-    /** Each call fails after {@code limit}, so that a member that does not serve fails the round. */
-    StoredKeys(Channel connection, Duration limit) {
-        channel = ClientInterceptors.intercept(connection, new ClientInterceptor() {
-            @Override
-            public <Q, R> ClientCall<Q, R> interceptCall(
-                    MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-                return next.newCall(method, options.withDeadlineAfter(limit));
-            }
-        });
-        kv = KVGrpc.newBlockingStub(channel);
+    /** The client needs a deadline, so that a member that does not serve fails the round. */
+    StoredKeys(StubClient client) {
+        this.client = client;
     }
 
     static ByteString key(int number) {
@@ -83,19 +60,16 @@ final class StoredKeys {
     /** Writes again what earlier calls have deleted. */
     void restore() {
         for (long lease : new long[] {HOLDING_LEASE, WAITING_LEASE}) {
-            var grant = LeaseGrantRequest.newBuilder().setID(lease).setTTL(100_000);
-            unlessPresent(() -> LeaseGrpc.newBlockingStub(channel).leaseGrant(grant.build()));
+            unlessPresent(() -> client.grant(lease, 100_000));
         }
         var all = RangeRequest.newBuilder().setKey(PREFIX).setRangeEnd(END).setCountOnly(true);
-        if (kv.range(all.build()).getCount() < LONG_VALUES + LEASED_KEYS) {
+        if (client.get(all).getCount() < LONG_VALUES + LEASED_KEYS) {
             putKeys();
         }
         // A former waiter that is still there would be ahead of the leader.
-        kv.deleteRange(DeleteRangeRequest.newBuilder()
-                .setKey(bytes(NAME + "/" + WAITING_LEASE))
-                .build());
+        client.delete(NAME + "/" + WAITING_LEASE);
         var campaign = CampaignRequest.newBuilder().setName(bytes(NAME)).setLease(HOLDING_LEASE);
-        leaderRevision = ElectionGrpc.newBlockingStub(channel)
+        leaderRevision = client.stub(ElectionGrpc::newBlockingStub)
                 .campaign(campaign.setValue(Arguments.LONG_TEXT).build())
                 .getLeader()
                 .getRev();
@@ -112,25 +86,17 @@ final class StoredKeys {
                 ByteString key = PREFIX.concat(bytes("leased" + i + "k".repeat(LEASED_KEY_BYTES)));
                 txn.addSuccessBuilder().getRequestPutBuilder().setKey(key).setLease(WAITING_LEASE);
             }
-            kv.txn(txn.build());
+            client.txn(txn);
         }
     }
 
     private void restoreUser() {
-        var auth = AuthGrpc.newBlockingStub(channel);
         unlessPresent(() -> {
-            auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(NAME).build());
-            auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                    .setName(NAME)
-                    .setPerm(Permission.newBuilder().setKey(Arguments.LONG_TEXT.substring(0, 100_000)))
-                    .build());
+            client.addRole(NAME);
+            client.permit(NAME, Permission.newBuilder().setKey(Arguments.LONG_TEXT.substring(0, 100_000)));
         });
-        unlessPresent(() -> auth.userAdd(
-                AuthUserAddRequest.newBuilder().setName(NAME).setPassword("k").build()));
-        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser(NAME)
-                .setRole(NAME)
-                .build());
+        unlessPresent(() -> client.addUser(NAME, "k"));
+        client.grantRole(NAME, NAME);
     }
 
     private static void unlessPresent(Runnable creation) {
@@ -146,20 +112,22 @@ final class StoredKeys {
     /** Gives watchers a long event, and compacts a version that unread responses may still need. */
     void overwriteAndCompact(int number) {
         oldestRevision = putLongValue(number);
-        kv.compact(CompactionRequest.newBuilder().setRevision(oldestRevision).build());
+        client.kv()
+                .compact(CompactionRequest.newBuilder()
+                        .setRevision(oldestRevision)
+                        .build());
     }
 
     /** Does what a polite client does, with a long value. */
     void writeAndRead() {
         putLongValue(0);
-        var found = kv.range(RangeRequest.newBuilder().setKey(key(0)).build());
+        var found = client.get(RangeRequest.newBuilder().setKey(key(0)));
         assertThat(found.getKvs(0).getValue().equals(Arguments.LONG_TEXT))
                 .as("the value is read back")
                 .isTrue();
     }
 
     private long putLongValue(int number) {
-        var put = PutRequest.newBuilder().setKey(key(number)).setValue(Arguments.LONG_TEXT);
-        return kv.put(put.build()).getHeader().getRevision();
+        return client.put(PutRequest.newBuilder().setKey(key(number)).setValue(Arguments.LONG_TEXT));
     }
 }

@@ -9,6 +9,7 @@ import dev.cairn.client.Op;
 import dev.cairn.client.Txn;
 import dev.cairn.it.heavy.Outcome.Failure;
 import dev.cairn.it.process.Command;
+import dev.cairn.testing.TcpRelay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,9 +104,9 @@ final class Trial {
         for (Load.Client client : load.clients()) {
             int port = servers.port(client.route());
             if (client.linkBytesPerSecond() != Load.FAST) {
-                port = resources
-                        .register(new LimitedLink(port, client.linkBytesPerSecond()))
-                        .port();
+                TcpRelay link = resources.register(new TcpRelay(port));
+                link.limitRate(client.linkBytesPerSecond());
+                port = link.port();
             }
             clients.add(resources.register(new ClientProcess(client, port, directory)));
         }

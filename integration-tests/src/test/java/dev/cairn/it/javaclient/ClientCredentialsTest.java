@@ -13,6 +13,7 @@ import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyRange;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.TcpRelay;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -40,7 +41,7 @@ class ClientCredentialsTest {
     @MostlyWaits
     void shouldComeBackWhenItsLoginWorks(@TempDir Path directory) throws Exception {
         try (ServerProcess server = ServerProcess.start(real(), directory, "--bcrypt-cost=4");
-                FaultyRelay relay = new FaultyRelay(server.clientPort());
+                TcpRelay relay = new TcpRelay(server.clientPort());
                 EtcdClient root = EtcdClient.builder()
                         .endpoints(server.clientUrl())
                         .user("root", "secret")

@@ -16,10 +16,11 @@ import dev.cairn.client.Lease;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
+import dev.cairn.testing.TcpRelay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +77,7 @@ class ClientFaultsTest {
         return own(EtcdClient.connect(endpoints)).withTimeout(LIMIT);
     }
 
-    private static List<ServerProcess> membersOf(LocalCluster cluster) {
+    private static List<ServerProcess> membersOf(ProcessCluster cluster) {
         return IntStream.range(0, 3).mapToObj(cluster::member).toList();
     }
 
@@ -84,7 +85,7 @@ class ClientFaultsTest {
     @MostlyWaits
     void shouldResumeExactlyAndSendAWriteOnlyOnce() throws Exception {
         ServerProcess server = server("only");
-        FaultyRelay relay = own(new FaultyRelay(server.clientPort()));
+        TcpRelay relay = own(new TcpRelay(server.clientPort()));
         EtcdClient direct = connect(server.clientUrl());
         EtcdClient client = connect(relay.url());
         direct.put("/events/before", "");
@@ -139,7 +140,7 @@ class ClientFaultsTest {
             "--initial-advertise-peer-urls=http://127.0.0.1:1",
             "--initial-cluster=same=http://127.0.0.1:1"
         };
-        FaultyRelay relay = own(new FaultyRelay(server("original", same).clientPort()));
+        TcpRelay relay = own(new TcpRelay(server("original", same).clientPort()));
         ServerProcess restored = server("restored", same);
         connect(restored.clientUrl()).put("/key", "restored");
         EtcdClient client = connect(relay.url());
@@ -161,7 +162,7 @@ class ClientFaultsTest {
         followAnotherClusterId(relay, restored, client, cache);
     }
 
-    private void followAnotherClusterId(FaultyRelay relay, ServerProcess former, EtcdClient client, KeyCache cache)
+    private void followAnotherClusterId(TcpRelay relay, ServerProcess former, EtcdClient client, KeyCache cache)
             throws Exception {
         String status = former.ctl("endpoint", "status", "-w", "json").success();
         long id = Long.parseUnsignedLong(status.replaceAll("(?s).*\"cluster_id\":(\\d+).*", "$1"));
@@ -197,7 +198,7 @@ class ClientFaultsTest {
     /** gRPC reports the end of a broken stream only after the responses that it still holds. */
     @Test
     void shouldResumeAWatchThatWasBehindWhenItsConnectionBroke() throws Exception {
-        FaultyRelay relay = own(new FaultyRelay(server("only").clientPort()));
+        TcpRelay relay = own(new TcpRelay(server("only").clientPort()));
         EtcdClient client = connect(relay.url());
         Watch<List<Event>> watch = client.watch(KeyRange.key("/behind"));
         client.put("/behind", "");
@@ -221,8 +222,8 @@ class ClientFaultsTest {
         ServerProcess server = server("only");
         EtcdClient direct = connect(server.clientUrl());
         long revision = direct.put("/slow", new byte[900_000]);
-        FaultyRelay relay = own(new FaultyRelay(server.clientPort()));
-        relay.delay(25);
+        TcpRelay relay = own(new TcpRelay(server.clientPort()));
+        relay.delay(Duration.ofMillis(25));
         assertThat(connect(relay.url())
                         .watch(KeyRange.key("/slow"), revision - 1)
                         .poll(LIMIT))
@@ -232,14 +233,14 @@ class ClientFaultsTest {
     @Test
     @MostlyWaits
     void shouldOutlastFaultsOfItsMembers() throws Exception {
-        LocalCluster cluster = own(LocalCluster.bootstrap(directory, program, program, program));
+        ProcessCluster cluster = own(ProcessCluster.bootstrap(directory, program, program, program));
         leaveAFrozenMember(cluster);
         loseTheQuorum(cluster);
         keepTheHistory(cluster);
     }
 
     /** Each client knows only the follower at first, and learns of the others from it. */
-    private void leaveAFrozenMember(LocalCluster cluster) throws Exception {
+    private void leaveAFrozenMember(ProcessCluster cluster) throws Exception {
         int leader = cluster.awaitLeader();
         ServerProcess follower = cluster.member((leader + 1) % 3);
         EtcdClient client = own(EtcdClient.builder()
@@ -269,7 +270,7 @@ class ClientFaultsTest {
     }
 
     /** etcd's leader goes on renewing for up to two election timeouts, which the client must not count. */
-    private void loseTheQuorum(LocalCluster cluster) throws Exception {
+    private void loseTheQuorum(ProcessCluster cluster) throws Exception {
         ServerProcess leader = cluster.member(cluster.awaitLeader());
         List<ServerProcess> followers =
                 membersOf(cluster).stream().filter(member -> member != leader).toList();
@@ -294,12 +295,12 @@ class ClientFaultsTest {
         assertThat(watch.take().get(0).current().orElseThrow().value()).isEqualTo("back");
     }
 
-    private void keepTheHistory(LocalCluster cluster) throws Exception {
-        List<FaultyRelay> relays = new ArrayList<>();
+    private void keepTheHistory(ProcessCluster cluster) throws Exception {
+        List<TcpRelay> relays = new ArrayList<>();
         for (ServerProcess member : membersOf(cluster)) {
-            relays.add(own(new FaultyRelay(member.clientPort())));
+            relays.add(own(new TcpRelay(member.clientPort())));
         }
-        EtcdClient client = connect(relays.stream().map(FaultyRelay::url).toArray(String[]::new))
+        EtcdClient client = connect(relays.stream().map(TcpRelay::url).toArray(String[]::new))
                 .withTimeout(Duration.ofSeconds(2))
                 .withSessionTtl(Duration.ofSeconds(2));
         String direct = cluster.member(cluster.awaitLeader()).clientUrl();
@@ -310,7 +311,7 @@ class ClientFaultsTest {
             for (int round = Integer.getInteger("cairn.client.rounds", 8); round > 0; round--) {
                 relays.forEach(relay -> disturb(relay, random));
                 Thread.sleep(random.nextInt(2500));
-                relays.forEach(FaultyRelay::heal);
+                relays.forEach(TcpRelay::heal);
                 history.awaitProgress();
             }
             history.stop();
@@ -322,12 +323,12 @@ class ClientFaultsTest {
         }
     }
 
-    private static void disturb(FaultyRelay relay, Random random) {
+    private static void disturb(TcpRelay relay, Random random) {
         switch (random.nextInt(6)) {
             case 0 -> relay.cut();
             case 1 -> relay.cutAfter(random.nextInt(3000));
             case 2 -> relay.refuse();
-            case 3 -> relay.delay(random.nextInt(400));
+            case 3 -> relay.delay(Duration.ofMillis(random.nextInt(400)));
             default -> relay.freeze();
         }
     }

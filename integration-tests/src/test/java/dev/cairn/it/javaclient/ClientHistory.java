@@ -11,15 +11,17 @@ import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
+import dev.cairn.it.kit.StoreHistory;
+import dev.cairn.it.kit.WriteLedger;
+import dev.cairn.it.kit.WriteLedger.Effect;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -43,8 +45,7 @@ final class ClientHistory {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Future<?>> workers = new ArrayList<>();
     private final AtomicLong nextValue = new AtomicLong();
-    private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
-    private final Set<String> refused = ConcurrentHashMap.newKeySet();
+    private final WriteLedger ledger = new WriteLedger();
     private final Queue<Event> watched = new ConcurrentLinkedQueue<>();
 
     /** For each holder, a revision that it has read and then found itself to hold the lock, by its key. */
@@ -77,13 +78,18 @@ final class ClientHistory {
 
     private Object write() {
         long number = nextValue.incrementAndGet();
+        String key = "/history/" + number % 10;
         String value = Long.toString(number);
+        WriteLedger.Write write = ledger.send(List.of(Effect.put(key, value)));
         try {
-            return acknowledged.put(value, client.put("/history/" + number % 10, value));
+            ledger.acknowledge(write, client.put(key, value));
         } catch (EtcdException e) {
             assertThat(e.reason()).isIn(Reason.UNAVAILABLE, Reason.OUTCOME_UNKNOWN);
-            return e.reason() == Reason.UNAVAILABLE && refused.add(value);
+            if (e.reason() == Reason.UNAVAILABLE) {
+                ledger.refuse(write);
+            }
         }
+        return write;
     }
 
     private Object lock() throws InterruptedException {
@@ -113,10 +119,10 @@ final class ClientHistory {
 
     /** Returns when every kind of worker has got on. */
     void awaitProgress() {
-        int writes = acknowledged.size();
+        int writes = ledger.acknowledged();
         int locks = heldAt.size();
         await().atMost(LIMIT)
-                .until(() -> acknowledged.size() > writes && heldAt.size() > locks && holdersOfEtcdctl.get() > 0);
+                .until(() -> ledger.acknowledged() > writes && heldAt.size() > locks && holdersOfEtcdctl.get() > 0);
     }
 
     void stop() {
@@ -128,20 +134,19 @@ final class ClientHistory {
         for (Future<?> worker : workers) {
             worker.get();
         }
+        WriteLedger.Write end = ledger.send(List.of(Effect.put("/history/end", "end")));
         long last = witness.put("/history/end", "end");
+        ledger.acknowledge(end, last);
         List<Event> stored = new ArrayList<>();
         try (Watch<List<Event>> all = witness.watch(KeyRange.prefix("/history/"), firstRevision)) {
             while (stored.isEmpty() || stored.get(stored.size() - 1).revision() < last) {
                 stored.addAll(all.take());
             }
         }
-        Map<String, Long> applied = new HashMap<>();
-        stored.forEach(
-                event -> assertThat(applied.put(event.current().orElseThrow().value(), event.revision()))
-                        .as("an earlier write of %s", event)
-                        .isNull());
-        assertThat(applied).containsAllEntriesOf(acknowledged);
-        assertThat(refused).noneMatch(applied::containsKey);
+        // The ledger gets the events from the generated stubs, so that a fault of the client cannot hide a lost write.
+        ledger.verify(StoreHistory.read(URI.create(witnessUrl).getAuthority(), firstRevision).events().stream()
+                .filter(event -> event.getKv().getKey().toStringUtf8().startsWith("/history/"))
+                .toList());
 
         await().atMost(LIMIT)
                 .until(() -> watched.size() >= stored.size() && cache.view().revision() >= last);

@@ -20,6 +20,7 @@ import dev.cairn.client.Watch;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
+import dev.cairn.testing.TcpRelay;
 import dev.cairn.testing.tls.Authority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +70,7 @@ class ClientSettingsTest {
     void shouldFailInTimeAndBackOffWithoutAServer() throws Exception {
         String closed = "http://127.0.0.1:" + Ports.next();
         assertExplains(to(closed), closed, "cannot connect");
-        try (FaultyRelay relay = new FaultyRelay(Ports.next());
+        try (TcpRelay relay = new TcpRelay(Ports.next());
                 EtcdClient client =
                         to(relay.url()).timeout(Duration.ofSeconds(3)).connect()) {
             ClientSuite.assertFails(Reason.UNAVAILABLE, () -> client.put("/key", ""));

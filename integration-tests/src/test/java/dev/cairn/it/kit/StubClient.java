@@ -135,19 +135,19 @@ public final class StubClient implements AutoCloseable {
 
     private static StubClient open(NettyChannelBuilder builder) {
         ManagedChannel connection = builder.build();
-        return new StubClient(connection, connection, LocalCluster.LIMIT, false);
+        return new StubClient(connection, connection, ProcessCluster.LIMIT, false);
     }
 
     /**
      * Connects a client that repeats its short calls while there is no leader or the member is starting, for up to
-     * {@link LocalCluster#LIMIT}. Calls on its stubs are made once.
+     * {@link ProcessCluster#LIMIT}. Calls on its stubs are made once.
      */
     public static StubClient retrying(ServerProcess server) {
         ManagedChannel connection = of(server).connection;
-        return new StubClient(connection, connection, LocalCluster.LIMIT, true);
+        return new StubClient(connection, connection, ProcessCluster.LIMIT, true);
     }
 
-    /** Gives each call this much time, instead of {@link LocalCluster#LIMIT}. */
+    /** Gives each call this much time, instead of {@link ProcessCluster#LIMIT}. */
     public StubClient withDeadline(Duration limit) {
         return new StubClient(connection, channel, limit, retries);
     }

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
@@ -42,7 +42,7 @@ public final class ControlPlane implements AutoCloseable {
 
     private final Path directory;
     private final LoopbackNamespace namespace;
-    private final LocalCluster cluster;
+    private final ProcessCluster cluster;
     private @Nullable Process apiServer;
 
     private ControlPlane(Path directory, LoopbackNamespace namespace, List<Path> servers) {
@@ -52,7 +52,7 @@ public final class ControlPlane implements AutoCloseable {
                 member -> member.through(namespace.command().toArray(String[]::new))
                         .withPeerTls(tlsFlags("--peer-"))
                         .withClientTls(tlsFlags("--"));
-        this.cluster = LocalCluster.unstarted(directory, List.of(), setup, servers.toArray(Path[]::new));
+        this.cluster = ProcessCluster.unstarted(directory, List.of(), setup, servers.toArray(Path[]::new));
     }
 
     /**

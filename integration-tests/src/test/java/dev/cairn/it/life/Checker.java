@@ -39,8 +39,8 @@ import java.util.stream.Stream;
 final class Checker {
     private static final long RESTORE_BUMP = 1_000_000_000;
 
-    private final History script;
-    private final List<History> clients;
+    private final Transcript script;
+    private final List<Transcript> clients;
     private final List<String> violations = new ArrayList<>();
 
     /** All writes that took effect, including the undone ones, by revision. */
@@ -49,13 +49,13 @@ final class Checker {
     /** The lowest possible revision of each restored branch. */
     private final NavigableSet<Long> branches = new TreeSet<>();
 
-    private Checker(History script, List<History> clients) {
+    private Checker(Transcript script, List<Transcript> clients) {
         this.script = script;
         this.clients = clients;
         script.all(Restore.class).forEach(restore -> branches.add(restore.point() + RESTORE_BUMP));
     }
 
-    static List<String> violations(History script, List<History> clients) {
+    static List<String> violations(Transcript script, List<Transcript> clients) {
         return new Checker(script, clients).check();
     }
 
@@ -69,7 +69,7 @@ final class Checker {
         checkRealTimeOrder();
         checkLock();
         NavigableMap<Long, List<Write>> slots = slotsByRevision();
-        for (History client : clients) {
+        for (Transcript client : clients) {
             checkSlots(client, slots);
             checkCacheConverges(client);
             checkWatch(client);
@@ -77,7 +77,7 @@ final class Checker {
         return violations;
     }
 
-    private void checkAllWorkWasDone(History client) {
+    private void checkAllWorkWasDone(Transcript client) {
         Stream.of(Acknowledged.class, Read.class, Event.class, View.class, LockHold.class)
                 .filter(kind -> client.all(kind).isEmpty())
                 .forEach(kind -> report(client.name() + " has recorded no " + kind.getSimpleName()));
@@ -175,7 +175,7 @@ final class Checker {
         return states;
     }
 
-    private void checkSlots(History client, NavigableMap<Long, List<Write>> slots) {
+    private void checkSlots(Transcript client, NavigableMap<Long, List<Write>> slots) {
         for (Slots seen : client.all(Slots.class)) {
             List<Write> expected = slots.floorEntry(seen.revision()).getValue();
             if (!seen.writes().equals(expected)) {
@@ -184,7 +184,7 @@ final class Checker {
         }
     }
 
-    private void checkCacheConverges(History client) {
+    private void checkCacheConverges(Transcript client) {
         long revision = 0;
         for (View view : client.all(View.class)) {
             if (view.revision() < revision) {
@@ -198,7 +198,7 @@ final class Checker {
     }
 
     /** A watch delivers each write of its branch once, in order. Each restore, and nothing else, ends it. */
-    private void checkWatch(History client) {
+    private void checkWatch(Transcript client) {
         String watch = "the watch of " + client.name();
         long position = 0;
         int ends = 0;

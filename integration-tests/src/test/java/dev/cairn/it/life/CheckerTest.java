@@ -90,13 +90,13 @@ class CheckerTest {
 
     @Test
     void shouldCountAPauseInEachStepThatItOverlaps() {
-        History client = History.parse("go", CLIENT);
+        Transcript client = Transcript.parse("go", CLIENT);
         assertThat(Report.longestPauseNanos(client, new Step(0, 30, "before"))).isEqualTo(10);
         assertThat(Report.longestPauseNanos(client, new Step(40, 50, "within"))).isEqualTo(50);
         assertThat(Report.longestPauseNanos(client, new Step(70, 99, "after"))).isEqualTo(50);
     }
 
     private static List<String> violations(String script, String client) {
-        return Checker.violations(History.parse("script", script), List.of(History.parse("go", client)));
+        return Checker.violations(Transcript.parse("script", script), List.of(Transcript.parse("go", client)));
     }
 }

@@ -24,13 +24,13 @@ final class Report {
     private Report() {}
 
     public static void main(String[] files) throws IOException {
-        List<History> histories = new ArrayList<>();
+        List<Transcript> histories = new ArrayList<>();
         for (String file : files) {
             Path path = Path.of(file);
-            histories.add(History.parse(String.valueOf(path.getFileName()), Files.readString(path)));
+            histories.add(Transcript.parse(String.valueOf(path.getFileName()), Files.readString(path)));
         }
-        History script = histories.get(0);
-        List<History> clients = histories.subList(1, histories.size());
+        Transcript script = histories.get(0);
+        List<Transcript> clients = histories.subList(1, histories.size());
         printPauses(script, clients);
         clients.forEach(Report::printVolume);
         List<String> violations = Checker.violations(script, clients);
@@ -40,7 +40,7 @@ final class Report {
     }
 
     /** The longest time between two successive acknowledgements of a client, of the times that overlap the step. */
-    static long longestPauseNanos(History client, Step step) {
+    static long longestPauseNanos(Transcript client, Step step) {
         List<Acknowledged> writes = client.all(Acknowledged.class);
         long longest = 0;
         for (int i = 1; i < writes.size(); i++) {
@@ -53,7 +53,7 @@ final class Report {
         return longest;
     }
 
-    private static void printPauses(History script, List<History> clients) {
+    private static void printPauses(Transcript script, List<Transcript> clients) {
         System.out.printf("%-16s %10s", "step", "duration");
         clients.forEach(client -> System.out.printf(" %16s", "pause of " + client.name()));
         System.out.println();
@@ -64,7 +64,7 @@ final class Report {
         }
     }
 
-    private static void printVolume(History client) {
+    private static void printVolume(Transcript client) {
         System.out.printf(
                 "%s: %d writes acknowledged, %d unknown, %d refused; %d reads, %d events, %d views, %d lock holds%n",
                 client.name(),

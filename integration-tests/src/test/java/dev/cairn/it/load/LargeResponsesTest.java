@@ -1,10 +1,15 @@
 package dev.cairn.it.load;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.txnOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -16,18 +21,15 @@ import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -43,7 +45,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -63,10 +65,10 @@ class LargeResponsesTest {
     private static final int VALUE_BYTES = 1_000_000;
     private static final long DATA_BYTES = (long) VALUES * VALUE_BYTES;
     private static final int AT_A_TIME = 6;
-    private static final long CALL_LIMIT_SECONDS = 10;
+    private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
     private static final long REJECTED = -1;
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
-    private static final ByteString OTHER = ByteString.copyFromUtf8("other");
+    private static final String OTHER = "other";
 
     /** The prefix of v2 files, so that the same data can be read through both APIs. */
     private static final String DIRECTORY = "/_cairn/v2/keys/";
@@ -85,17 +87,12 @@ class LargeResponsesTest {
 
     /** Watches events with previous values, starting at a revision. */
     private static Call watch(ServerProcess server, long revision) {
-        WatchCreateRequest create = WatchCreateRequest.newBuilder()
+        WatchCreateRequest.Builder create = WatchCreateRequest.newBuilder()
                 .setKey(ALL)
                 .setRangeEnd(ALL)
                 .setStartRevision(revision)
-                .setPrevKv(true)
-                .build();
-        return grpc(
-                server,
-                WatchGrpc.getWatchMethod(),
-                WatchRequest.newBuilder().setCreateRequest(create).build(),
-                DATA_BYTES);
+                .setPrevKv(true);
+        return grpc(server, WatchGrpc.getWatchMethod(), watchOf(create), DATA_BYTES);
     }
 
     private static Call grpc(ServerProcess server, MethodDescriptor<?, ?> method, MessageLite request, long enough) {
@@ -142,7 +139,7 @@ class LargeResponsesTest {
     }
 
     private static RangeRequest.Builder all() {
-        return RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL);
+        return prefixOf("");
     }
 
     private static RequestOp read() {
@@ -150,11 +147,7 @@ class LargeResponsesTest {
     }
 
     private static TxnRequest writeAndRead() {
-        PutRequest put = PutRequest.newBuilder().setKey(OTHER).build();
-        return TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder().setRequestPut(put))
-                .addSuccess(read())
-                .build();
+        return txnOf(Stream.of(putOf(OTHER, ""))).addSuccess(read()).build();
     }
 
     /** All kinds of large calls, each with the minimum length of a complete response. */
@@ -217,7 +210,7 @@ class LargeResponsesTest {
 
     /** Makes this many concurrent calls. Each must be complete or rejected, and at least one must be complete. */
     private static void run(
-            ExecutorService callers, ManagedChannel other, String name, Map.Entry<Call, Long> call, int times)
+            ExecutorService callers, StubClient other, String name, Map.Entry<Call, Long> call, int times)
             throws Exception {
         assertThat(lengths(callers, other, call.getKey(), times))
                 .as("%s, %d at a time", name, times)
@@ -227,18 +220,15 @@ class LargeResponsesTest {
     }
 
     /** Makes this many concurrent calls, and small calls from another client until all have ended. */
-    private static List<Long> lengths(ExecutorService callers, ManagedChannel other, Call call, int times)
+    private static List<Long> lengths(ExecutorService callers, StubClient other, Call call, int times)
             throws Exception {
         List<Future<Long>> responses = new ArrayList<>();
         for (int i = 0; i < times; i++) {
             responses.add(callers.submit(call::make));
         }
         do {
-            KVGrpc.KVBlockingStub kv =
-                    KVGrpc.newBlockingStub(other).withDeadlineAfter(CALL_LIMIT_SECONDS, TimeUnit.SECONDS);
-            kv.put(PutRequest.newBuilder().setKey(OTHER).setValue(OTHER).build());
-            assertThat(kv.range(RangeRequest.newBuilder().setKey(OTHER).build()).getCount())
-                    .isEqualTo(1);
+            other.withDeadline(CALL_LIMIT).put(OTHER, OTHER);
+            assertThat(other.withDeadline(CALL_LIMIT).get(OTHER).getCount()).isEqualTo(1);
         } while (!responses.stream().allMatch(Future::isDone));
         List<Long> lengths = new ArrayList<>();
         for (Future<Long> response : responses) {
@@ -253,21 +243,10 @@ class LargeResponsesTest {
         try (ServerProcess server =
                 ServerProcess.prepare(Programs.ours(), directory).withJavaOptions(HEAP)) {
             server.start();
-            ManagedChannel other = NettyChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .build();
-            try {
-                long lease = LeaseGrpc.newBlockingStub(other)
-                        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build())
-                        .getID();
-                ByteString value = ByteString.copyFromUtf8("v".repeat(VALUE_BYTES));
+            try (StubClient other = StubClient.of(server)) {
+                long lease = other.grant(3600);
                 for (int i = 0; i < VALUES; i++) {
-                    KVGrpc.newBlockingStub(other)
-                            .put(PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8(DIRECTORY + i))
-                                    .setValue(value)
-                                    .setLease(lease)
-                                    .build());
+                    other.put(DIRECTORY + i, "v".repeat(VALUE_BYTES), lease);
                 }
                 for (Map.Entry<String, Map.Entry<Call, Long>> call :
                         calls(server, lease).entrySet()) {
@@ -284,14 +263,9 @@ class LargeResponsesTest {
                         .setPrevKv(true)
                         .build();
                 Call delete = grpc(server, KVGrpc.getDeleteRangeMethod(), deletion);
-                long before = KVGrpc.newBlockingStub(other)
-                        .put(PutRequest.newBuilder().setKey(OTHER).build())
-                        .getHeader()
-                        .getRevision();
+                long before = other.put(OTHER, "");
                 run(callers, other, "deletion", Map.entry(delete, DATA_BYTES), 1);
                 run(callers, other, "watch of the deletion", Map.entry(watch(server, before), DATA_BYTES), AT_A_TIME);
-            } finally {
-                other.shutdownNow();
             }
             assertThat(server.isRunning()).isTrue();
             server.terminate(Duration.ofSeconds(30));
@@ -308,11 +282,8 @@ class LargeResponsesTest {
         try (ServerProcess server =
                 ServerProcess.prepare(Programs.ours(), directory).withJavaOptions(HEAP)) {
             server.start();
-            ManagedChannel other = NettyChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .build();
-            try {
-                grant(other, leases);
+            try (StubClient other = StubClient.of(server)) {
+                grant(other.channel(), leases);
                 LeaseLeasesRequest request = LeaseLeasesRequest.getDefaultInstance();
                 Call list = grpc(server, LeaseGrpc.getLeaseLeasesMethod(), request);
                 run(callers, other, "leases", Map.entry(list, 10L * leases), 4 * AT_A_TIME);
@@ -320,20 +291,14 @@ class LargeResponsesTest {
                 run(callers, other, "leases, JSON", Map.entry(json, 20L * leases), AT_A_TIME);
 
                 // This call would be refused if the earlier ones had kept their memory.
-                assertThat(LeaseGrpc.newBlockingStub(other).leaseLeases(request).getLeasesList().stream()
-                                .mapToLong(lease -> lease.getID())
-                                .distinct()
-                                .count())
-                        .isEqualTo(leases);
-            } finally {
-                other.shutdownNow();
+                assertThat(other.leaseIds().stream().distinct().count()).isEqualTo(leases);
             }
         } finally {
             callers.shutdownNow();
         }
     }
 
-    private static void grant(ManagedChannel channel, int leases) throws Exception {
+    private static void grant(Channel channel, int leases) throws Exception {
         LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(3600).build();
         Deque<Future<?>> pending = new ArrayDeque<>();
         for (int i = 0; i < leases; i++) {

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.testing.history.HistoryCheck;
 import dev.cairn.testing.history.KeyValue;
 import dev.cairn.testing.history.Operation;
 import dev.cairn.testing.history.Request;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,10 +72,9 @@ public final class Load implements AutoCloseable {
     }
 
     private List<ManagedChannel> connect(List<String> targets) {
-        List<ManagedChannel> connected = new ArrayList<>();
-        for (String target : targets) {
-            connected.add(NettyChannelBuilder.forTarget(target).usePlaintext().build());
-        }
+        List<ManagedChannel> connected = targets.stream()
+                .map(target -> StubClient.of(target).connection())
+                .toList();
         channels.addAll(connected);
         return connected;
     }

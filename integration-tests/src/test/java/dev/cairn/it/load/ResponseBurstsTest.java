@@ -1,15 +1,20 @@
 package dev.cairn.it.load;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
+import static dev.cairn.it.kit.KvRequests.txnOf;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
@@ -17,8 +22,6 @@ import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.v3electionpb.ElectionGrpc;
 import dev.cairn.proto.v3electionpb.LeaderRequest;
 import dev.cairn.proto.v3electionpb.LeaderResponse;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.BufferedReader;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -33,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -53,25 +57,25 @@ class ResponseBurstsTest {
     private static final ByteString VALUE = ByteString.copyFromUtf8("v".repeat(VALUE_BYTES));
 
     /** The key of the v2 file "/large". */
-    private static final ByteString KEY = ByteString.copyFromUtf8("/_cairn/v2/keys/large");
+    private static final String KEY = "/_cairn/v2/keys/large";
 
     @TempDir
     static Path directory;
 
     private static ServerProcess server;
-    private static ManagedChannel channel;
+    private static StubClient client;
 
     @BeforeAll
     static void start() {
         server = ServerProcess.prepare(Programs.ours(), directory).withJavaOptions("-Xmx100m");
         server.start();
-        channel = NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
-        KVGrpc.newBlockingStub(channel).put(put(KEY, VALUE).build());
+        client = StubClient.of(server);
+        client.put(KEY, VALUE);
     }
 
     @AfterAll
     static void stop() {
-        channel.shutdownNow();
+        client.close();
         server.close();
     }
 
@@ -81,10 +85,6 @@ class ResponseBurstsTest {
                 "an empty account of responses",
                 Duration.ofSeconds(60),
                 () -> server.page("/metrics").contains("cairn_memory_used_bytes{account=\"responses\"} 0\n"));
-    }
-
-    private static PutRequest.Builder put(ByteString key, ByteString value) {
-        return PutRequest.newBuilder().setKey(key).setValue(value);
     }
 
     /** Keeps only the length of each response. */
@@ -99,43 +99,39 @@ class ResponseBurstsTest {
 
     @Test
     void shouldAnswerEachWriteThatReadsALargeValue() throws Exception {
-        TxnRequest txn = TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder().setRequestPut(put(ByteString.copyFromUtf8("other"), KEY)))
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestRange(RangeRequest.newBuilder().setKey(KEY)))
+        TxnRequest txn = txnOf(Stream.of(putOf("other", KEY)))
+                .addSuccess(RequestOp.newBuilder().setRequestRange(rangeOf(KEY)))
                 .build();
-        assertAllAnswered(() -> KVGrpc.newFutureStub(channel).txn(txn), TxnResponse::getSerializedSize);
+        assertAllAnswered(() -> KVGrpc.newFutureStub(client.channel()).txn(txn), TxnResponse::getSerializedSize);
     }
 
     @Test
     void shouldAnswerEachQuestionForALeaderWithALargeValue() throws Exception {
-        ByteString name = ByteString.copyFromUtf8("election");
-        KVGrpc.newBlockingStub(channel)
-                .put(put(name.concat(ByteString.copyFromUtf8("/1")), VALUE).build());
-        LeaderRequest request = LeaderRequest.newBuilder().setName(name).build();
+        client.put("election/1", VALUE);
+        LeaderRequest request =
+                LeaderRequest.newBuilder().setName(bytes("election")).build();
 
-        assertAllAnswered(() -> ElectionGrpc.newFutureStub(channel).leader(request), LeaderResponse::getSerializedSize);
+        assertAllAnswered(
+                () -> ElectionGrpc.newFutureStub(client.channel()).leader(request), LeaderResponse::getSerializedSize);
     }
 
     @Test
     void shouldSendALargePreviousValueToEachWatcherOfTheGateway() throws Exception {
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-        PutRequest put = put(ByteString.copyFromUtf8("abc"), VALUE).build();
-        kv.put(put);
-        HttpClient client =
+        client.put("abc", VALUE);
+        HttpClient http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         HttpRequest watch = HttpRequest.newBuilder(URI.create(server.clientUrl() + "/v3/watch"))
                 .POST(HttpRequest.BodyPublishers.ofString("{\"create_request\":{\"key\":\"YWJj\",\"prev_kv\":true}}"))
                 .build();
         List<BufferedReader> watchers = new ArrayList<>();
         for (int i = 0; i < WATCHERS; i++) {
-            InputStream body = client.send(watch, HttpResponse.BodyHandlers.ofInputStream())
-                    .body();
+            InputStream body =
+                    http.send(watch, HttpResponse.BodyHandlers.ofInputStream()).body();
             watchers.add(new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8)));
             assertThat(watchers.get(i).readLine()).contains("created");
         }
 
-        kv.put(put);
+        client.put("abc", VALUE);
 
         for (BufferedReader watcher : watchers) {
             try (watcher) {
@@ -146,11 +142,11 @@ class ResponseBurstsTest {
 
     @Test
     void shouldAnswerEachV2Read() throws Exception {
-        HttpClient client =
+        HttpClient http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         HttpRequest get = HttpRequest.newBuilder(URI.create(server.clientUrl() + "/v2/keys/large"))
                 .build();
-        var responses = Stream.generate(() -> client.sendAsync(get, HttpResponse.BodyHandlers.discarding()))
+        var responses = Stream.generate(() -> http.sendAsync(get, HttpResponse.BodyHandlers.discarding()))
                 .limit(CALLS)
                 .toList();
         assertThat(responses).allMatch(response -> response.join().statusCode() == 200);
@@ -159,30 +155,17 @@ class ResponseBurstsTest {
     @Test
     void shouldReleaseRangeStreamsThatAreCancelledWhileTheyWait() {
         for (int first = 0; first < 12_000; first += 100) {
-            TxnRequest.Builder puts = TxnRequest.newBuilder();
-            for (int i = first; i < first + 100; i++) {
-                puts.addSuccessBuilder()
-                        .setRequestPut(put(ByteString.copyFromUtf8("n/%0500d".formatted(i)), ByteString.EMPTY));
-            }
-            KVGrpc.newBlockingStub(channel).txn(puts.build());
+            client.txn(txnOf(IntStream.range(first, first + 100).mapToObj(i -> putOf("n/%0500d".formatted(i), ""))));
         }
-        RangeRequest names = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("n/"))
-                .setRangeEnd(ByteString.copyFromUtf8("n0"))
-                .setLimit(-1)
-                .setKeysOnly(true)
-                .build();
+        RangeRequest names = prefixOf("n/").setLimit(-1).setKeysOnly(true).build();
         for (int round = 0; round < 20; round++) {
-            ManagedChannel leaving = NettyChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .build();
-            // These iterators read nothing, so most streams wait for the memory of the others.
-            Stream.generate(() -> KVGrpc.newBlockingStub(leaving).rangeStream(names))
-                    .limit(12)
-                    .forEach(unread -> {});
-            KVGrpc.newBlockingStub(leaving)
-                    .range(names.toBuilder().setCountOnly(true).build());
-            leaving.shutdownNow();
+            try (StubClient leaving = StubClient.of(server)) {
+                // These iterators read nothing, so most streams wait for the memory of the others.
+                Stream.generate(() -> KVGrpc.newBlockingStub(leaving.channel()).rangeStream(names))
+                        .limit(12)
+                        .forEach(unread -> {});
+                leaving.get(names.toBuilder().setCountOnly(true));
+            }
         }
     }
 }

@@ -2,46 +2,36 @@ package dev.cairn.it.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.SharedServer;
 import dev.cairn.it.process.Command;
-import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests {@code etcdctl lock} and {@code elect}, which implement locks with keys, with several contenders, one of which
  * is killed.
  */
 @Timeout(180)
-@SuppressWarnings("NullAway.Init") // The fields are set before each test.
 class EtcdctlLockTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    @TempDir
-    Path directory;
+    @RegisterExtension
+    static final SharedServer SHARED = new SharedServer();
 
-    private ServerProcess server;
-    private Session client;
+    private final ServerProcess server = SHARED.process();
+    private final Session client = new Session(server);
     private final List<Command> commands = new ArrayList<>();
-
-    @BeforeEach
-    void start() {
-        server = ServerProcess.start(Programs.ours(), directory);
-        client = new Session(server);
-    }
 
     @AfterEach
     void stop() {
         commands.forEach(Command::kill);
         client.close();
-        server.close();
     }
 
     private Command etcdctl(String... arguments) {
@@ -99,7 +89,7 @@ class EtcdctlLockTest {
             // The command has no option for the lease's TTL. After it was killed, it remains the leader until its lease
             // expires after a minute, or is revoked.
             candidates.get(1).kill();
-            client.revoke(client.range("election/").getKvsList().stream()
+            client.stubs.revoke(client.range("election/").getKvsList().stream()
                     .filter(kv -> kv.getValue().toStringUtf8().equals("value2"))
                     .findAny()
                     .orElseThrow()

@@ -4,8 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.it.process.Programs;
-import dev.cairn.it.process.ServerProcess;
+import dev.cairn.it.kit.SharedServer;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.Election;
@@ -19,7 +18,6 @@ import io.etcd.jetcd.op.Cmp;
 import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.PutOption;
-import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs the lock and election clients of jetcd, the Java client. */
 @Timeout(120)
@@ -37,22 +35,20 @@ import org.junit.jupiter.api.io.TempDir;
 class JetcdLockTest {
     private static final long WAIT_SECONDS = 20;
 
-    @TempDir
-    Path directory;
+    @RegisterExtension
+    static final SharedServer SHARED = new SharedServer();
 
-    private ServerProcess server;
     private Client client;
 
     @BeforeEach
     void start() {
-        server = ServerProcess.start(Programs.ours(), directory);
-        client = Client.builder().endpoints(server.clientUrl()).build();
+
+        client = Client.builder().endpoints(SHARED.process().clientUrl()).build();
     }
 
     @AfterEach
     void stop() {
         client.close();
-        server.close();
     }
 
     @Test

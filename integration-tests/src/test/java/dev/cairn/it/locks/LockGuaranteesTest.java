@@ -1,9 +1,11 @@
 package dev.cairn.it.locks;
 
-import static dev.cairn.it.locks.Session.bytes;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.txnOf;
 import static dev.cairn.it.locks.Session.get;
 import static dev.cairn.it.locks.Session.outcome;
 import static dev.cairn.it.locks.Session.text;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
@@ -11,9 +13,6 @@ import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.Compare;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RequestOp;
-import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.v3electionpb.CampaignResponse;
 import dev.cairn.proto.v3lockpb.LockResponse;
 import java.nio.file.Path;
@@ -22,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,14 +65,14 @@ class LockGuaranteesTest {
             client.awaitKeys("l/", 2);
             client.awaitKeys("e/", 2);
             for (int i = 0; i < 20; i++) {
-                client.compact(client.put("x", "y" + i));
+                client.compact(client.stubs.put("x", "y" + i));
             }
             assertThat(waiting.isDone()).isFalse();
             assertThat(second.isDone()).isFalse();
             client.unlock(held.getKey());
             assertThat(get(waiting).getKey()).isEqualTo(bytes("l/2"));
-            client.delete(get(first).getLeader().getKey().toStringUtf8());
-            client.compact(client.put("x", "z"));
+            client.stubs.delete(get(first).getLeader().getKey().toStringUtf8());
+            client.compact(client.stubs.put("x", "z"));
             assertThat(get(second).getLeader().getKey()).isEqualTo(bytes("e/2"));
             assertThat(observation.next()).contains("e/2=two");
         }
@@ -84,8 +84,8 @@ class LockGuaranteesTest {
         CampaignResponse first = get(client.campaign("e", client.grant(1), "one"));
         ListenableFuture<CampaignResponse> second = client.campaign("e", client.grant(2), "two");
         client.awaitKeys("e/", 2);
-        client.revoke(2);
-        client.delete(first.getLeader().getKey().toStringUtf8());
+        client.stubs.revoke(2);
+        client.stubs.delete(first.getLeader().getKey().toStringUtf8());
         assertThat(outcome(() -> get(second))).isEqualTo("UNKNOWN: election: not leader");
     }
 
@@ -97,7 +97,7 @@ class LockGuaranteesTest {
         client.awaitKeys("l/", 2);
         ListenableFuture<LockResponse> other = client.lock("l", client.grant(3));
         client.awaitKeys("l/", 3);
-        client.revoke(2);
+        client.stubs.revoke(2);
         ListenableFuture<LockResponse> again = client.lock("l", client.grant(2));
         client.awaitKeys("l/", 3);
         client.unlock(held.getKey());
@@ -162,8 +162,12 @@ class LockGuaranteesTest {
                 .findAny()
                 .orElseThrow()
                 .getLease();
-        Awaitility.await().atMost(Duration.ofSeconds(40)).until(() -> client.timeToLive(lease) < 50);
-        Awaitility.await().atMost(Duration.ofSeconds(40)).until(() -> client.timeToLive(lease) > 55);
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(40))
+                .until(() -> client.stubs.timeToLive(lease).getTTL() < 50);
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(40))
+                .until(() -> client.stubs.timeToLive(lease).getTTL() > 55);
         assertThat(waiting.isDone()).isFalse();
         client.unlock(held.getKey());
         assertThat(get(waiting).getKey()).isEqualTo(bytes("l/" + Long.toHexString(lease)));
@@ -193,14 +197,14 @@ class LockGuaranteesTest {
         assertThat(write(late, lateToken, "first")).isTrue();
         ListenableFuture<LockResponse> waiting = client.lock("l", client.grant(2));
         client.awaitKeys("l/", 2);
-        client.revoke(1);
+        client.stubs.revoke(1);
         LockResponse holder = get(waiting);
         long token = client.range(holder.getKey().toStringUtf8()).getKvs(0).getCreateRevision();
         assertThat(token).isGreaterThan(lateToken);
         assertThat(write(late, lateToken, "late")).isFalse();
         assertThat(write(holder, token, "second")).isTrue();
         // The same key with the same lease ID is a different lock.
-        client.revoke(2);
+        client.stubs.revoke(2);
         client.grant(1);
         LockResponse again = get(client.lock("l", 1));
         assertThat(again.getKey()).isEqualTo(late.getKey());
@@ -209,18 +213,13 @@ class LockGuaranteesTest {
     }
 
     private boolean write(LockResponse lock, long token, String value) {
-        return client.kv
-                .txn(TxnRequest.newBuilder()
-                        .addCompare(Compare.newBuilder()
-                                .setKey(lock.getKey())
-                                .setTarget(Compare.CompareTarget.CREATE)
-                                .setResult(Compare.CompareResult.EQUAL)
-                                .setCreateRevision(token))
-                        .addSuccess(RequestOp.newBuilder()
-                                .setRequestPut(PutRequest.newBuilder()
-                                        .setKey(bytes("data"))
-                                        .setValue(bytes(value))))
-                        .build())
+        var held = Compare.newBuilder()
+                .setKey(lock.getKey())
+                .setTarget(Compare.CompareTarget.CREATE)
+                .setResult(Compare.CompareResult.EQUAL)
+                .setCreateRevision(token);
+        return client.stubs
+                .txn(txnOf(Stream.of(putOf("data", value))).addCompare(held))
                 .getSucceeded();
     }
 }

@@ -1,9 +1,9 @@
 package dev.cairn.it.locks;
 
-import static dev.cairn.it.locks.Session.bytes;
 import static dev.cairn.it.locks.Session.get;
 import static dev.cairn.it.locks.Session.outcome;
 import static dev.cairn.it.locks.Session.text;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
@@ -172,10 +172,10 @@ class LockServicesTest {
             client.awaitKeys("l/", 2);
             ListenableFuture<LockResponse> last = client.lock("l", client.grant(3));
             client.awaitKeys("l/", 3);
-            client.revoke(2);
+            client.stubs.revoke(2);
             client.awaitKeys("l/", 2);
             transcript.add("" + waiting.isDone());
-            client.revoke(1);
+            client.stubs.revoke(1);
             transcript.add(outcome(() -> get(waiting)));
             transcript.add(text(get(last)));
             transcript.add(held.getKey().toStringUtf8());
@@ -228,11 +228,11 @@ class LockServicesTest {
                             .build());
                     transcript.add(observation.next());
                 }
-                client.revoke(1);
+                client.stubs.revoke(1);
                 transcript.add(observation.next());
                 transcript.add(text(get(second)));
                 // First there is no leader, and then a new one.
-                client.revoke(2);
+                client.stubs.revoke(2);
                 var ignored = get(client.campaign("e", client.grant(3), "three"));
                 transcript.add(observation.next());
             }

@@ -1,22 +1,15 @@
 package dev.cairn.it.locks;
 
-import static dev.cairn.it.locks.Session.bytes;
 import static dev.cairn.it.locks.Session.outcome;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.authpb.Permission;
-import dev.cairn.proto.etcdserverpb.AuthEnableRequest;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
-import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.v3electionpb.CampaignRequest;
 import dev.cairn.proto.v3electionpb.ElectionGrpc;
 import dev.cairn.proto.v3electionpb.LeaderKey;
@@ -27,19 +20,11 @@ import dev.cairn.proto.v3electionpb.ResignRequest;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proto.v3lockpb.LockRequest;
 import dev.cairn.proto.v3lockpb.UnlockRequest;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.AbstractStub;
-import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(180)
 class LocksWithUsersTest {
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
     private static final List<String> USERS = List.of("root", "both", "reader", "writer", "none");
 
     @TempDir
@@ -69,20 +54,14 @@ class LocksWithUsersTest {
 
     private List<String> run(Path program, String name) throws Exception {
         List<String> transcript = new ArrayList<>();
-        try (ServerProcess server = ServerProcess.start(program, directory.resolve(name), "--bcrypt-cost=4")) {
-            ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .build();
-            try {
-                addUsers(channel);
-                for (String user : USERS) {
-                    script(user, with(channel, login(channel, user)), transcript);
-                }
-                script("false token", with(channel, "no.token"), transcript);
-                script("nobody", channel, transcript);
-            } finally {
-                channel.shutdownNow();
+        try (ServerProcess server = ServerProcess.start(program, directory.resolve(name), "--bcrypt-cost=4");
+                StubClient client = StubClient.of(server).withDeadline(Duration.ofSeconds(Session.WAIT_SECONDS))) {
+            addUsers(client);
+            for (String user : USERS) {
+                script(user, client.withToken(client.logIn(user, user)), transcript);
             }
+            script("false token", client.withToken("no.token"), transcript);
+            script("nobody", client, transcript);
         }
         return transcript;
     }
@@ -91,9 +70,9 @@ class LocksWithUsersTest {
      * Makes every call of the two services as this user, with a lease created by the server and with a lease of the
      * user.
      */
-    private static void script(String user, Channel channel, List<String> transcript) throws Exception {
-        LockGrpc.LockBlockingStub locks = stub(LockGrpc::newBlockingStub, channel);
-        ElectionGrpc.ElectionBlockingStub elections = stub(ElectionGrpc::newBlockingStub, channel);
+    private static void script(String user, StubClient client, List<String> transcript) throws Exception {
+        LockGrpc.LockBlockingStub locks = client.stub(LockGrpc::newBlockingStub);
+        ElectionGrpc.ElectionBlockingStub elections = client.stub(ElectionGrpc::newBlockingStub);
         ByteString[] key = {bytes("l/nokey")};
         transcript.add(user + " locks: "
                 + outcome(() -> {
@@ -112,7 +91,7 @@ class LocksWithUsersTest {
                                 .build())
                         .hasHeader()));
         transcript.add(user + " grants: "
-                + outcome(() -> stub(LeaseGrpc::newBlockingStub, channel)
+                + outcome(() -> client.leases()
                         .leaseGrant(LeaseGrantRequest.newBuilder()
                                 .setID(lease(user))
                                 .setTTL(600)
@@ -157,63 +136,22 @@ class LocksWithUsersTest {
                         .hasHeader()));
     }
 
-    private static void addUsers(Channel channel) {
-        AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
+    private static void addUsers(StubClient client) {
         List<Boolean> done = new ArrayList<>();
-        for (String user : USERS) {
-            done.add(auth.userAdd(AuthUserAddRequest.newBuilder()
-                            .setName(user)
-                            .setPassword(user)
-                            .build())
-                    .hasHeader());
-        }
-        done.add(auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                        .setUser("root")
-                        .setRole("root")
-                        .build())
-                .hasHeader());
+        USERS.forEach(user -> done.add(client.addUser(user, user).hasHeader()));
+        done.add(client.grantRole("root", "root").hasHeader());
         for (Permission.Type type : List.of(Permission.Type.READWRITE, Permission.Type.READ, Permission.Type.WRITE)) {
             String user =
                     type == Permission.Type.READWRITE ? "both" : type == Permission.Type.READ ? "reader" : "writer";
-            done.add(auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(user).build())
-                    .hasHeader());
+            done.add(client.addRole(user).hasHeader());
             for (String prefix : List.of("l/", "e/")) {
-                done.add(auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                                .setName(user)
-                                .setPerm(Permission.newBuilder()
-                                        .setPermType(type)
-                                        .setKey(bytes(prefix))
-                                        .setRangeEnd(bytes(prefix.charAt(0) + "0")))
-                                .build())
-                        .hasHeader());
+                var keys = Permission.newBuilder().setKey(bytes(prefix)).setRangeEnd(bytes(prefix.charAt(0) + "0"));
+                done.add(client.permit(user, keys.setPermType(type)).hasHeader());
             }
-            done.add(auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                            .setUser(user)
-                            .setRole(user)
-                            .build())
-                    .hasHeader());
+            done.add(client.grantRole(user, user).hasHeader());
         }
-        done.add(auth.authEnable(AuthEnableRequest.getDefaultInstance()).hasHeader());
+        done.add(client.enableAuth().hasHeader());
         assertThat(done).containsOnly(true);
-    }
-
-    private static String login(Channel channel, String user) {
-        return AuthGrpc.newBlockingStub(channel)
-                .authenticate(AuthenticateRequest.newBuilder()
-                        .setName(user)
-                        .setPassword(user)
-                        .build())
-                .getToken();
-    }
-
-    private static Channel with(Channel channel, String token) {
-        Metadata metadata = new Metadata();
-        metadata.put(TOKEN, token);
-        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(metadata));
-    }
-
-    private static <S extends AbstractStub<S>> S stub(Function<Channel, S> factory, Channel channel) {
-        return factory.apply(channel).withDeadlineAfter(Session.WAIT_SECONDS, TimeUnit.SECONDS);
     }
 
     private static long lease(String user) {

@@ -3,7 +3,7 @@ package dev.cairn.it.log;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -125,7 +125,7 @@ class AuditCoverageTest {
     /** The member that has proposed the end of a lease may be gone when it is applied. */
     @Test
     void shouldNameTheKeysOfALeaseOnTheOtherMembersToo() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of("--audit-log=log"), ours(), ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of("--audit-log=log"), ours(), ours())) {
             cluster.awaitLeader();
             call(cluster.member(0), "lease/grant", "{'ID':1,'TTL':600}");
             call(cluster.member(0), "kv/put", "{'key':</leased>,'lease':1}");

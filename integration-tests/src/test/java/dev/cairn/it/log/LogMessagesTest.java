@@ -3,7 +3,7 @@ package dev.cairn.it.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kubernetes.LoopbackNamespace;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
@@ -109,8 +109,8 @@ class LogMessagesTest {
                 "--quota-backend-bytes=" + (4 << 20),
                 "--warning-apply-duration=1ns",
                 "--warning-unary-request-duration=1ns");
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, flags, Programs.ours(), Programs.ours(), Programs.ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, flags, Programs.ours(), Programs.ours(), Programs.ours())) {
             awaitLines(cluster, START);
 
             for (int i = 0; i < 50; i++) {
@@ -189,7 +189,7 @@ class LogMessagesTest {
         }
     }
 
-    private static void fill(LocalCluster cluster) {
+    private static void fill(ProcessCluster cluster) {
         String value = "x".repeat(1_000_000);
         for (int i = 0; i < 20; i++) {
             Command.Result result = Command.start(List.of(
@@ -207,11 +207,11 @@ class LogMessagesTest {
         throw new AssertionError("the quota was never reached");
     }
 
-    private static void awaitLines(LocalCluster cluster, List<String> wanted) {
+    private static void awaitLines(ProcessCluster cluster, List<String> wanted) {
         await().atMost(LIMIT).untilAsserted(() -> assertThat(lines(cluster)).containsAll(wanted));
     }
 
-    private static Set<String> lines(LocalCluster cluster) {
+    private static Set<String> lines(ProcessCluster cluster) {
         Set<String> lines = new TreeSet<>();
         for (int member = 0; member < 3; member++) {
             Matcher matcher = LINE.matcher(cluster.member(member).log());

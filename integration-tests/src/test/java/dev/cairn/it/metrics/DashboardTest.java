@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import java.io.IOException;
@@ -48,13 +48,13 @@ class DashboardTest {
         // lose their quorum.
         Path program = Programs.installed("prometheus", "Debian's prometheus");
         List<String> flags = List.of("--metrics=extensive");
-        try (LocalCluster real = LocalCluster.bootstrap(
+        try (ProcessCluster real = ProcessCluster.bootstrap(
                         directory.resolve("real"),
                         flags,
                         Programs.real("etcd"),
                         Programs.real("etcd"),
                         Programs.real("etcd"));
-                LocalCluster ours = LocalCluster.bootstrap(
+                ProcessCluster ours = ProcessCluster.bootstrap(
                         directory.resolve("ours"), flags, Programs.ours(), Programs.ours(), Programs.ours());
                 Prometheus prometheus = Prometheus.start(
                         Objects.requireNonNull(program),
@@ -77,7 +77,7 @@ class DashboardTest {
                         .as(rule.toString())
                         .isEqualTo("ok");
             }
-            for (LocalCluster cluster : List.of(real, ours)) {
+            for (ProcessCluster cluster : List.of(real, ours)) {
                 cluster.member(1).kill();
                 cluster.member(2).kill();
             }
@@ -215,7 +215,7 @@ class DashboardTest {
         return names;
     }
 
-    private static void traffic(LocalCluster cluster) {
+    private static void traffic(ProcessCluster cluster) {
         for (int member = 0; member < MEMBERS; member++) {
             for (List<String> call : List.of(List.of("put", "a", "1"), List.of("get", "a"), List.of("get", "b"))) {
                 cluster.member(member).ctl(call.toArray(String[]::new)).success();

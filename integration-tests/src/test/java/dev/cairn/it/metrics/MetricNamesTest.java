@@ -3,7 +3,7 @@ package dev.cairn.it.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -123,7 +123,7 @@ class MetricNamesTest {
     private static Scrape underLoad(Path directory, Path server) {
         List<String> flags = List.of(
                 "--metrics=extensive", "--snapshot-count=20", "--snapshot-catchup-entries=5", "--max-snapshots=1");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, flags, server, server, server)) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, flags, server, server, server)) {
             cluster.makeLeader(0);
             cluster.member(2).kill();
             Calls.write(cluster.member(0), WRITES);

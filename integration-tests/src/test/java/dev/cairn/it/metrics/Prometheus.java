@@ -6,7 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.testing.Ports;
 import java.io.IOException;
@@ -34,7 +34,7 @@ final class Prometheus implements AutoCloseable {
     }
 
     /** Starts a server that scrapes every second and evaluates these rules. */
-    static Prometheus start(Path program, Path directory, Path rules, Map<String, LocalCluster> jobs, int members) {
+    static Prometheus start(Path program, Path directory, Path rules, Map<String, ProcessCluster> jobs, int members) {
         StringBuilder config = new StringBuilder("global: {scrape_interval: 1s, evaluation_interval: 1s}\n")
                 .append("rule_files: ['" + rules + "']\nscrape_configs:\n");
         jobs.forEach((job, group) -> {

@@ -1,53 +1,41 @@
 package dev.cairn.it.metrics;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
+import static dev.cairn.it.kit.KvRequests.txnOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGetRequest;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.Compare;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
-import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
-import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
-import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
-import dev.cairn.proto.etcdserverpb.WatchResponse;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptor;
-import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
-import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,116 +47,46 @@ class TracingTest {
     private static final long LEASE = 777;
 
     /** A call, and the number of its spans. */
-    private record Traced(int spans, Consumer<Channel> call) {}
+    private record Traced(int spans, Consumer<StubClient> call) {}
 
     /** The calls by the trace ID that the client sends with them. */
     private static Map<String, Traced> calls() {
         Map<String, Traced> calls = new LinkedHashMap<>();
-        add(calls, 2, channel -> kv(channel).put(put("a", "1").build()));
+        add(calls, 2, client -> client.put("a", "1"));
+        add(calls, 2, client -> client.get(prefixOf("a").setLimit(7).setCountOnly(true)));
+        add(calls, 2, client -> client.kv().rangeStream(rangeOf("a").build()).forEachRemaining(response -> {}));
+        RequestOp.Builder read = RequestOp.newBuilder().setRequestRange(rangeOf("d"));
+        Compare.Builder compare = Compare.newBuilder().setKey(bytes("a"));
         add(
                 calls,
                 2,
-                channel -> kv(channel)
-                        .range(RangeRequest.newBuilder()
-                                .setKey(bytes("a"))
-                                .setRangeEnd(bytes("b"))
-                                .setLimit(7)
-                                .setCountOnly(true)
-                                .build()));
+                client -> client.txn(
+                        txnOf(Stream.of(putOf("c", "1"))).addCompare(compare).addFailure(read)));
+        add(calls, 2, client -> client.txn(TxnRequest.newBuilder().addSuccess(read)));
+        add(calls, 2, client -> client.delete("a"));
         add(
                 calls,
                 2,
-                channel -> kv(channel)
-                        .rangeStream(
-                                RangeRequest.newBuilder().setKey(bytes("a")).build())
-                        .forEachRemaining(response -> {}));
-        add(
-                calls,
-                2,
-                channel -> kv(channel)
-                        .txn(TxnRequest.newBuilder()
-                                .addCompare(Compare.newBuilder().setKey(bytes("a")))
-                                .addSuccess(RequestOp.newBuilder().setRequestPut(put("c", "1")))
-                                .addFailure(RequestOp.newBuilder()
-                                        .setRequestRange(
-                                                RangeRequest.newBuilder().setKey(bytes("d"))))
-                                .build()));
-        add(
-                calls,
-                2,
-                channel -> kv(channel)
-                        .txn(TxnRequest.newBuilder()
-                                .addSuccess(RequestOp.newBuilder()
-                                        .setRequestRange(
-                                                RangeRequest.newBuilder().setKey(bytes("d"))))
-                                .build()));
-        add(
-                calls,
-                2,
-                channel -> kv(channel)
-                        .deleteRange(DeleteRangeRequest.newBuilder()
-                                .setKey(bytes("a"))
-                                .build()));
-        add(
-                calls,
-                2,
-                channel -> kv(channel)
+                client -> client.kv()
                         .compact(CompactionRequest.newBuilder().setRevision(2).build()));
-        add(
-                calls,
-                2,
-                channel -> lease(channel)
-                        .leaseGrant(LeaseGrantRequest.newBuilder()
-                                .setID(LEASE)
-                                .setTTL(500)
-                                .build()));
+        add(calls, 2, client -> client.grant(LEASE, 500));
         add(calls, 2, TracingTest::renew);
-        add(
-                calls,
-                2,
-                channel -> lease(channel)
-                        .leaseRevoke(
-                                LeaseRevokeRequest.newBuilder().setID(LEASE).build()));
+        add(calls, 2, client -> client.revoke(LEASE));
         add(calls, 3, TracingTest::watch);
-        add(calls, 1, channel -> MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance()));
-        add(
-                calls,
-                1,
-                channel -> AuthGrpc.newBlockingStub(channel)
-                        .userAdd(AuthUserAddRequest.newBuilder()
-                                .setName("u")
-                                .setPassword("p")
-                                .build()));
+        add(calls, 1, StubClient::status);
+        add(calls, 1, client -> client.addUser("u", "p"));
         // Calls that fail: because of their format, when they are applied, and when they are read.
-        add(calls, 1, refused(channel -> kv(channel).put(PutRequest.getDefaultInstance())));
-        add(
-                calls,
-                2,
-                refused(channel -> kv(channel).put(put("a", "1").setLease(1).build())));
-        add(
-                calls,
-                2,
-                refused(channel -> kv(channel)
-                        .range(RangeRequest.newBuilder()
-                                .setKey(bytes("a"))
-                                .setRevision(1000)
-                                .build())));
-        add(
-                calls,
-                2,
-                refused(channel -> lease(channel)
-                        .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(1).build())));
-        add(
-                calls,
-                1,
-                refused(channel -> AuthGrpc.newBlockingStub(channel)
-                        .userGet(AuthUserGetRequest.newBuilder()
-                                .setName("nobody")
-                                .build())));
+        add(calls, 1, refused(client -> client.put("", "")));
+        add(calls, 2, refused(client -> client.put("a", "1", 1)));
+        add(calls, 2, refused(client -> client.get(rangeOf("a").setRevision(1000))));
+        add(calls, 2, refused(client -> client.revoke(1)));
+        AuthUserGetRequest nobody =
+                AuthUserGetRequest.newBuilder().setName("nobody").build();
+        add(calls, 1, refused(client -> client.auth().userGet(nobody)));
         return calls;
     }
 
-    private static void add(Map<String, Traced> calls, int spans, Consumer<Channel> call) {
+    private static void add(Map<String, Traced> calls, int spans, Consumer<StubClient> call) {
         calls.put(String.format("0af7651916cd43dd8448eb211c80%04x", calls.size() + 1), new Traced(spans, call));
     }
 
@@ -244,20 +162,10 @@ class TracingTest {
                 "--enable-distributed-tracing",
                 "--distributed-tracing-address=" + address,
                 "--distributed-tracing-sampling-rate=1000000")) {
-            ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
-                    .usePlaintext()
-                    .build();
-            try {
+            try (StubClient client = StubClient.of(server).withDeadline(Duration.ofSeconds(2))) {
                 for (int i = 0; i < 5000; i++) {
-                    var ignored = KVGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(2, TimeUnit.SECONDS)
-                            .range(RangeRequest.newBuilder()
-                                    .setKey(bytes("a"))
-                                    .setSerializable(true)
-                                    .build());
+                    client.get(rangeOf("a").setSerializable(true));
                 }
-            } finally {
-                channel.shutdownNow();
             }
             long begun = System.nanoTime();
             server.terminate(Duration.ofSeconds(30));
@@ -286,33 +194,18 @@ class TracingTest {
                 "--distributed-tracing-address=" + collector.address(),
                 "--distributed-tracing-service-name=cluster",
                 "--distributed-tracing-instance-id=one")) {
-            ManagedChannel channel = NettyChannelBuilder.forTarget(process.target())
-                    .usePlaintext()
-                    .build();
-            try {
-                calls().forEach((trace, call) -> call.call().accept(within(channel, trace)));
+            try (StubClient client = StubClient.of(process)) {
+                calls().forEach((trace, call) -> call.call().accept(within(client, trace, "01")));
                 // Not sampled: the first because of the client's flag, the second by default.
-                var ignored = kv(within(channel, "0af7651916cd43dd8448eb211c80ffff", "00"))
-                        .put(put("x", "1").build());
-                ignored = kv(channel).put(put("x", "2").build());
-            } finally {
-                channel.shutdownNow();
+                within(client, "0af7651916cd43dd8448eb211c80ffff", "00").put("x", "1");
+                client.put("x", "2");
             }
             calls().forEach((trace, call) -> collector.await(trace, call.spans()));
         }
     }
 
-    private static Channel within(Channel channel, String trace) {
-        return within(channel, trace, "01");
-    }
-
-    private static Channel within(Channel channel, String trace, String flags) {
-        Metadata metadata = new Metadata();
-        metadata.put(
-                Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER),
-                "00-" + trace + "-" + PARENT + "-" + flags);
-        ClientInterceptor attach = MetadataUtils.newAttachHeadersInterceptor(metadata);
-        return ClientInterceptors.intercept(channel, attach);
+    private static StubClient within(StubClient client, String trace, String flags) {
+        return client.withHeader("traceparent", "00-" + trace + "-" + PARENT + "-" + flags);
     }
 
     private static List<String> texts(List<Collector.ReceivedSpan> spans) {
@@ -331,10 +224,10 @@ class TracingTest {
                 .toList();
     }
 
-    private static Consumer<Channel> refused(Consumer<Channel> call) {
-        return channel -> {
+    private static Consumer<StubClient> refused(Consumer<StubClient> call) {
+        return client -> {
             try {
-                call.accept(channel);
+                call.accept(client);
             } catch (StatusRuntimeException e) {
                 return;
             }
@@ -342,100 +235,31 @@ class TracingTest {
         };
     }
 
-    private static void renew(Channel channel) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        CompletableFuture<Void> renewed = new CompletableFuture<>();
-        StreamObserver<LeaseKeepAliveRequest> requests = LeaseGrpc.newStub(channel)
-                .leaseKeepAlive(new StreamObserver<>() {
-                    @Override
-                    public void onNext(LeaseKeepAliveResponse response) {
-                        renewed.complete(null);
-                    }
-
-                    @Override
-                    public void onError(Throwable cause) {
-                        ended.completeExceptionally(cause);
-                        renewed.completeExceptionally(cause);
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                        ended.complete(null);
-                    }
-                });
-        requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(LEASE).build());
-        renewed.orTimeout(20, TimeUnit.SECONDS).join();
-        requests.onCompleted();
-        ended.orTimeout(20, TimeUnit.SECONDS).join();
+    private static void renew(StubClient client) {
+        var renewals = client.open(
+                LeaseGrpc.getLeaseKeepAliveMethod(),
+                LeaseKeepAliveRequest.newBuilder().setID(LEASE).build());
+        renewals.next();
+        renewals.halfClose();
+        assertThat(Status.fromThrowable(catchThrowable(renewals::next)).getCode())
+                .isEqualTo(Status.Code.OK);
     }
 
     /** Two watchers, one of which is cancelled before the stream ends, and an invalid one. */
-    private static void watch(Channel channel) {
-        Watching watching = new Watching();
-        StreamObserver<WatchRequest> requests = WatchGrpc.newStub(channel).watch(watching);
-        requests.onNext(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(bytes("w"))
-                        .setRangeEnd(bytes("\0"))
-                        .setPrevKv(true))
-                .build());
-        requests.onNext(WatchRequest.newBuilder()
-                .setCreateRequest(
-                        WatchCreateRequest.newBuilder().setKey(bytes("x")).setRangeEnd(bytes("b")))
-                .build());
-        requests.onNext(WatchRequest.newBuilder()
-                .setCreateRequest(
-                        WatchCreateRequest.newBuilder().setKey(bytes("v")).setProgressNotify(true))
-                .build());
-        watching.await(3);
-        requests.onNext(WatchRequest.newBuilder()
-                .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(0))
-                .build());
-        watching.await(4);
-        requests.onError(new RuntimeException("enough"));
-    }
-
-    private static final class Watching implements StreamObserver<WatchResponse> {
-        private int count;
-
-        @Override
-        public synchronized void onNext(WatchResponse response) {
-            count++;
-            notifyAll();
-        }
-
-        @Override
-        public void onError(Throwable cause) {}
-
-        @Override
-        public void onCompleted() {}
-
-        synchronized void await(int wanted) {
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-            try {
-                while (count < wanted && System.nanoTime() < deadline) {
-                    wait(100);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+    private static void watch(StubClient client) {
+        var first = WatchCreateRequest.newBuilder().setKey(bytes("w")).setRangeEnd(bytes("\0"));
+        try (var watch = client.watch(watchOf(first.setPrevKv(true)))) {
+            watch.send(
+                    watchOf(WatchCreateRequest.newBuilder().setKey(bytes("x")).setRangeEnd(bytes("b"))));
+            watch.send(
+                    watchOf(WatchCreateRequest.newBuilder().setKey(bytes("v")).setProgressNotify(true)));
+            for (int i = 0; i < 3; i++) {
+                watch.next();
             }
-            assertThat(count).isGreaterThanOrEqualTo(wanted);
+            watch.send(WatchRequest.newBuilder()
+                    .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(0))
+                    .build());
+            watch.next();
         }
-    }
-
-    private static KVGrpc.KVBlockingStub kv(Channel channel) {
-        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(20, TimeUnit.SECONDS);
-    }
-
-    private static LeaseGrpc.LeaseBlockingStub lease(Channel channel) {
-        return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(20, TimeUnit.SECONDS);
-    }
-
-    private static PutRequest.Builder put(String key, String value) {
-        return PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value));
-    }
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
     }
 }

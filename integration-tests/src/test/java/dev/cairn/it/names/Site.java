@@ -1,6 +1,6 @@
 package dev.cairn.it.names;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.dns.NameServer;
@@ -31,7 +31,7 @@ final class Site implements AutoCloseable {
 
     private final Path directory;
     private final Faults faults;
-    private final LocalCluster cluster;
+    private final ProcessCluster cluster;
     private final List<NameServer> servers = new ArrayList<>();
     private final List<Command> commands = new ArrayList<>();
     private final Set<String> asked = ConcurrentHashMap.newKeySet();
@@ -41,7 +41,7 @@ final class Site implements AutoCloseable {
     Site(Path directory, Faults faults) throws IOException {
         this.directory = Files.createDirectories(directory);
         this.faults = faults;
-        this.cluster = LocalCluster.empty(directory);
+        this.cluster = ProcessCluster.empty(directory);
         // All addresses in 127/8 are local; random ones avoid conflicts with other tests.
         String network = "127." + ThreadLocalRandom.current().nextInt(1, 255) + "."
                 + ThreadLocalRandom.current().nextInt(255) + ".";
@@ -112,7 +112,7 @@ final class Site implements AutoCloseable {
         return directory.resolve(name);
     }
 
-    LocalCluster cluster() {
+    ProcessCluster cluster() {
         return cluster;
     }
 

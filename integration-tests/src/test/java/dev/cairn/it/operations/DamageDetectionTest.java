@@ -4,7 +4,7 @@ import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
@@ -86,7 +86,7 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldRepairWhatTheScrubFindsOnlyBesideAQuorum() {
-        try (LocalCluster cluster = bootstrap("--scrub-interval=200ms")) {
+        try (ProcessCluster cluster = bootstrap("--scrub-interval=200ms")) {
             String id = cluster.id(0);
             cluster.member(2).kill();
             FileDamage.LOG.inflict(cluster.member(0).dataDirectory());
@@ -104,7 +104,7 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldRepairAStoreThatEndsTheProcess() throws IOException {
-        try (LocalCluster cluster = bootstrap()) {
+        try (ProcessCluster cluster = bootstrap()) {
             String id = cluster.id(0);
             ServerProcess member = cluster.member(0);
             member.terminate(LIMIT);
@@ -119,7 +119,7 @@ class DamageDetectionTest {
     @Tag("faults")
     @MostlyWaits
     void shouldNotReplaceAMemberWhileTheLeaderDiffers() throws KvException {
-        try (LocalCluster cluster =
+        try (ProcessCluster cluster =
                 bootstrap("--repair-empty-data-dir", "--snapshot-count=10", "--snapshot-catchup-entries=5")) {
             for (int i = 0; i < 30; i++) {
                 cluster.ctlUntilDone(0, "put", "key", "value");
@@ -144,10 +144,10 @@ class DamageDetectionTest {
         }
     }
 
-    private LocalCluster bootstrap(String... flags) {
+    private ProcessCluster bootstrap(String... flags) {
         List<String> all = new ArrayList<>(List.of(flags));
         all.add("--auto-repair");
-        LocalCluster cluster = LocalCluster.bootstrap(directory, all, ours(), ours(), ours());
+        ProcessCluster cluster = ProcessCluster.bootstrap(directory, all, ours(), ours(), ours());
         cluster.ctlUntilDone(0, "put", "key", "value");
         cluster.awaitEqualStores();
         return cluster;
@@ -178,7 +178,7 @@ class DamageDetectionTest {
         }
     }
 
-    private static void awaitRepair(LocalCluster cluster, int number, String oldId) {
+    private static void awaitRepair(ProcessCluster cluster, int number, String oldId) {
         cluster.member(number).await("a voter with a new ID", LIMIT, () -> {
             // The member itself may apply its promotion last.
             String members = cluster.ctl(number, "member", "list").out();

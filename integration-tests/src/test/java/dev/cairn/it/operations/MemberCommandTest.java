@@ -4,7 +4,7 @@ import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
@@ -29,8 +29,8 @@ class MemberCommandTest {
     @Test
     @MostlyWaits
     void shouldReplaceAMemberOfEtcdWithoutRiskingTheQuorum() {
-        try (LocalCluster cluster =
-                LocalCluster.bootstrap(directory, List.of("--bcrypt-cost=4"), real(), real(), real())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of("--bcrypt-cost=4"), real(), real(), real())) {
             ServerProcess lost = cluster.member(2);
             String oldId = cluster.id(2);
             String endpoints = " --user=root:secret --endpoints=" + lost.clientUrl() + ","
@@ -102,7 +102,7 @@ class MemberCommandTest {
     void shouldRestoreBesideASeparateWalAndKeepTheOldFiles() throws IOException {
         Path wal = directory.resolve("wal");
         Path snapshot = directory.resolve("saved.db");
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of("--wal-dir=" + wal), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of("--wal-dir=" + wal), real())) {
             ServerProcess server = cluster.member(0);
             Path data = server.dataDirectory();
             cluster.ctl(0, "put", "key", "saved").success();
@@ -149,7 +149,7 @@ class MemberCommandTest {
     @Test
     @MostlyWaits
     void shouldNotJudgeAMemberByAUrlThatLeadsToAnother() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, real(), real())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real(), real())) {
             String shared = cluster.member(0).clientUrl();
             ServerProcess hidden = cluster.member(1);
             hidden.terminate(Machine.LIMIT);

@@ -1,42 +1,33 @@
 package dev.cairn.it.oracle;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.PrefixUsage;
 import dev.cairn.proto.cairnpb.UsageRequest;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.util.List;
 
 /** Runs our server with quotas that are never reached, and compares its counts with the keys of the real etcd. */
 final class AccountingCheck implements AutoCloseable {
     private static final List<String> PREFIXES = List.of("", "a", "a/");
 
-    private final ManagedChannel ours;
-    private final ManagedChannel real;
+    private final StubClient ours;
+    private final StubClient real;
 
     AccountingCheck(ServerProcess ourServer, ServerProcess realServer) {
-        ours = connect(ourServer);
-        real = connect(realServer);
-    }
-
-    private static ManagedChannel connect(ServerProcess server) {
-        return NettyChannelBuilder.forTarget(server.target())
-                .usePlaintext()
-                .maxInboundMessageSize(Integer.MAX_VALUE)
-                .build();
+        ours = StubClient.of(ourServer).withLargeResponses();
+        real = StubClient.of(realServer).withLargeResponses();
     }
 
     void around(Runnable calls) {
-        AdminGrpc.AdminBlockingStub admin = AdminGrpc.newBlockingStub(ours);
+        AdminGrpc.AdminBlockingStub admin = ours.stub(AdminGrpc::newBlockingStub);
         for (String prefix : PREFIXES) {
             admin.quotaSet(PrefixQuota.newBuilder()
                     .setPrefix(ByteString.copyFromUtf8(prefix))
@@ -44,10 +35,7 @@ final class AccountingCheck implements AutoCloseable {
                     .build());
         }
         calls.run();
-        ByteString all = ByteString.copyFrom(new byte[1]);
-        List<KeyValue> pairs = KVGrpc.newBlockingStub(real)
-                .range(RangeRequest.newBuilder().setKey(all).setRangeEnd(all).build())
-                .getKvsList();
+        List<KeyValue> pairs = real.get(prefixOf("")).getKvsList();
         assertThat(admin.quotaList(NoArguments.getDefaultInstance()).getQuotasList())
                 .hasSameSizeAs(PREFIXES)
                 .allSatisfy(counters -> {
@@ -74,7 +62,7 @@ final class AccountingCheck implements AutoCloseable {
 
     @Override
     public void close() {
-        ours.shutdownNow();
-        real.shutdownNow();
+        ours.close();
+        real.close();
     }
 }

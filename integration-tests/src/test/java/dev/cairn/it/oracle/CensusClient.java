@@ -1,25 +1,21 @@
 package dev.cairn.it.oracle;
 
 import com.google.protobuf.Message;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.ClientInterceptors;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
-import io.grpc.stub.MetadataUtils;
 import java.util.Collection;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -29,30 +25,22 @@ import java.util.function.Function;
 final class CensusClient implements AutoCloseable {
     static final long WAIT_SECONDS = 60;
 
-    private final ManagedChannel connection;
-    private final Channel channel;
+    final StubClient stubs;
+
     private final FieldCensus census = new FieldCensus();
 
     CensusClient(ServerProcess server) {
-        connection =
-                NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
-        channel = ClientInterceptors.intercept(connection, new Recorder());
+        stubs = StubClient.of(server).withInterceptor(new Recorder());
     }
 
     /** A stub whose calls have a deadline. */
     <S extends AbstractStub<S>> S stub(Function<Channel, S> factory) {
-        return factory.apply(channel).withDeadlineAfter(WAIT_SECONDS, TimeUnit.SECONDS);
+        return stubs.stub(factory);
     }
 
     /** A stub whose calls carry a metadata entry. */
     <S extends AbstractStub<S>> S stub(Function<Channel, S> factory, String key, String value) {
-        return stub(factory).withInterceptors(with(key, value));
-    }
-
-    private static ClientInterceptor with(String key, String value) {
-        Metadata metadata = new Metadata();
-        metadata.put(Metadata.Key.of(key, Metadata.ASCII_STRING_MARSHALLER), value);
-        return MetadataUtils.newAttachHeadersInterceptor(metadata);
+        return stubs.withHeader(key, value).stub(factory);
     }
 
     /** The result of the call, or the code and text of its error. */
@@ -82,7 +70,7 @@ final class CensusClient implements AutoCloseable {
 
     @Override
     public void close() {
-        connection.shutdownNow();
+        stubs.close();
     }
 
     private final class Recorder implements ClientInterceptor {

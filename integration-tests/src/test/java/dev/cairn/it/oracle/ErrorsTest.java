@@ -1,5 +1,8 @@
 package dev.cairn.it.oracle;
 
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
 import static dev.cairn.it.oracle.CensusClient.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,25 +12,15 @@ import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.AuthEnableRequest;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
-import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.MemberListRequest;
 import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
 import dev.cairn.proto.etcdserverpb.MemberUpdateRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
-import dev.cairn.proto.etcdserverpb.StatusRequest;
-import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
@@ -123,9 +116,7 @@ class ErrorsTest {
     void shouldTellWhyNothingIsDoneWithoutAQuorum() throws Exception {
         // Uses the default election timeout, so that the put is sent before the leader notices the loss of the quorum.
         List<String> outcomes = onBoth((server, client, told) -> {
-            var ignored = client.stub(LeaseGrpc::newBlockingStub)
-                    .leaseGrant(
-                            LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build());
+            client.stubs.grant(7, 600);
             CompletableFuture<Status> watch = watchWithLeader(client);
             addAbsentVoter(client);
             ListenableFuture<?> underWay = client.stub(KVGrpc::newFutureStub).put(put());
@@ -136,7 +127,7 @@ class ErrorsTest {
             told.add("watch with leader: " + CensusClient.text(watch.get(CensusClient.WAIT_SECONDS, TimeUnit.SECONDS)));
             KVGrpc.KVFutureStub kv = client.stub(KVGrpc::newFutureStub);
             ListenableFuture<?> put = kv.put(put());
-            ListenableFuture<?> range = kv.range(range().build());
+            ListenableFuture<?> range = kv.range(rangeOf("k").build());
             ListenableFuture<?> compaction =
                     kv.compact(CompactionRequest.newBuilder().setRevision(1).build());
             ListenableFuture<?> enable =
@@ -145,19 +136,14 @@ class ErrorsTest {
                     .memberList(
                             MemberListRequest.newBuilder().setLinearizable(true).build());
             told.add("serializable range: "
-                    + client.stub(KVGrpc::newBlockingStub)
-                            .range(range().setSerializable(true).build())
-                            .getCount());
+                    + client.stubs.get(rangeOf("k").setSerializable(true)).getCount());
             told.add("put under way: " + outcome(underWay::get));
             told.add("put: " + outcome(put::get));
             told.add("range: " + outcome(range::get));
             told.add("compaction: " + outcome(compaction::get));
             told.add("enable: " + outcome(enable::get));
             told.add("members: " + outcome(members::get));
-            told.add("status: "
-                    + client.stub(MaintenanceGrpc::newBlockingStub)
-                            .status(StatusRequest.getDefaultInstance())
-                            .getErrorsList());
+            told.add("status: " + client.stubs.status().getErrorsList());
         });
 
         assertThat(outcomes)
@@ -178,7 +164,7 @@ class ErrorsTest {
     void shouldTellThatAMemberIsThereAlready() throws Exception {
         List<String> outcomes = onBoth(
                 (server, client, told) -> {
-                    ClusterGrpc.ClusterBlockingStub cluster = client.stub(ClusterGrpc::newBlockingStub);
+                    ClusterGrpc.ClusterBlockingStub cluster = client.stubs.cluster();
                     String again = "";
                     for (int i = 0; i < ATTEMPTS_MAX && !again.contains("already exist"); i++) {
                         // The ID of a removed member cannot be reused either, so each attempt uses another URL.
@@ -191,8 +177,7 @@ class ErrorsTest {
                         assertThat(moved.getMembersList()).hasSize(2);
                         again = outcome(() ->
                                 cluster.memberAdd(learnerAt(url)).getMember().getPeerURLsList());
-                        for (Member member : cluster.memberList(MemberListRequest.getDefaultInstance())
-                                .getMembersList()) {
+                        for (Member member : client.stubs.members()) {
                             if (member.getIsLearner()) {
                                 var ignored = cluster.memberRemove(MemberRemoveRequest.newBuilder()
                                         .setID(member.getID())
@@ -209,8 +194,7 @@ class ErrorsTest {
 
     @Test
     void shouldTellThatARoleNeedsAName() throws Exception {
-        List<String> outcomes = onBoth((server, client, told) -> told.add(outcome(
-                () -> client.stub(AuthGrpc::newBlockingStub).roleAdd(AuthRoleAddRequest.getDefaultInstance()))));
+        List<String> outcomes = onBoth((server, client, told) -> told.add(outcome(() -> client.stubs.addRole(""))));
 
         assertThat(outcomes).containsExactly("INVALID_ARGUMENT: etcdserver: role name is empty");
     }
@@ -226,22 +210,12 @@ class ErrorsTest {
                 "-----BEGIN PUBLIC KEY-----\n" + body + "\n-----END PUBLIC KEY-----\n");
         List<String> outcomes = onBoth(
                 (server, client, told) -> {
-                    AuthGrpc.AuthBlockingStub auth = client.stub(AuthGrpc::newBlockingStub);
-                    var user = auth.userAdd(AuthUserAddRequest.newBuilder()
-                            .setName("root")
-                            .setPassword("r")
-                            .build());
-                    var granted = auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                            .setUser("root")
-                            .setRole("root")
-                            .build());
-                    var enabled = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+                    var user = client.stubs.addUser("root", "r");
+                    var granted = client.stubs.grantRole("root", "root");
+                    var enabled = client.stubs.enableAuth();
                     assertThat(List.of(user.hasHeader(), granted.hasHeader(), enabled.hasHeader()))
                             .containsOnly(true);
-                    told.add(outcome(() -> auth.authenticate(AuthenticateRequest.newBuilder()
-                            .setName("root")
-                            .setPassword("r")
-                            .build())));
+                    told.add(outcome(() -> client.stubs.logIn("root", "r")));
                 },
                 "--bcrypt-cost=4",
                 "--auth-token=jwt,pub-key=" + pem + ",sign-method=RS256");
@@ -258,7 +232,8 @@ class ErrorsTest {
         run(Programs.ours(), "ours", (server, client, told) -> {
             addAbsentVoter(client);
             ListenableFuture<?> put = client.stub(KVGrpc::newFutureStub).put(put());
-            ListenableFuture<?> range = client.stub(KVGrpc::newFutureStub).range(range().build());
+            ListenableFuture<?> range =
+                    client.stub(KVGrpc::newFutureStub).range(rangeOf("k").build());
             awaitNoLeader(client);
             assertThat(server.terminate(LIMIT)).isEqualTo(SIGTERM_EXIT);
             assertThat(outcome(put::get)).isEqualTo("UNAVAILABLE: etcdserver: server stopped");
@@ -283,14 +258,10 @@ class ErrorsTest {
     void shouldRefuseWhatDoesNotFitIntoItsQueue() throws Exception {
         String timeout = "UNAVAILABLE: etcdserver: request timed out";
         Script script = (server, client, told) -> {
-            long member = client.stub(MaintenanceGrpc::newBlockingStub)
-                    .status(StatusRequest.getDefaultInstance())
-                    .getHeader()
-                    .getMemberId();
+            long member = client.stubs.status().getHeader().getMemberId();
             loseQuorum(client);
-            PutRequest large = put().toBuilder()
-                    .setValue(ByteString.copyFrom(new byte[LARGE_BYTES]))
-                    .build();
+            PutRequest large =
+                    putOf("k", ByteString.copyFrom(new byte[LARGE_BYTES])).build();
             assertThat(outcomesOfBurst(
                             LARGE_REQUESTS,
                             () -> client.stub(KVGrpc::newFutureStub).put(large)))
@@ -324,17 +295,15 @@ class ErrorsTest {
     }
 
     private static void addAbsentVoter(CensusClient client) {
-        var added = client.stub(ClusterGrpc::newBlockingStub)
+        var added = client.stubs
+                .cluster()
                 .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(ABSENT_URL).build());
         assertThat(added.getMembersList()).hasSize(2);
     }
 
     private static void awaitNoLeader(CensusClient client) {
         long end = System.nanoTime() + LIMIT.toNanos();
-        while (client.stub(MaintenanceGrpc::newBlockingStub)
-                        .status(StatusRequest.getDefaultInstance())
-                        .getLeader()
-                != 0) {
+        while (client.stubs.status().getLeader() != 0) {
             assertThat(System.nanoTime() - end).as("it still leads").isNegative();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
         }
@@ -361,9 +330,7 @@ class ErrorsTest {
                         ended.complete(Status.OK);
                     }
                 });
-        watch.onNext(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes("k")))
-                .build());
+        watch.onNext(watchOf("k"));
         assertThat(created.get(CensusClient.WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();
         return ended;
     }
@@ -373,14 +340,6 @@ class ErrorsTest {
     }
 
     private static PutRequest put() {
-        return PutRequest.newBuilder().setKey(bytes("k")).build();
-    }
-
-    private static RangeRequest.Builder range() {
-        return RangeRequest.newBuilder().setKey(bytes("k"));
-    }
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
+        return putOf("k", "").build();
     }
 }

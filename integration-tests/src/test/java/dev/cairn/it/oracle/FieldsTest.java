@@ -1,8 +1,10 @@
 package dev.cairn.it.oracle;
 
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import dev.cairn.it.process.Programs;
@@ -12,7 +14,6 @@ import dev.cairn.proto.etcdserverpb.DefragmentRequest;
 import dev.cairn.proto.etcdserverpb.DowngradeRequest;
 import dev.cairn.proto.etcdserverpb.HashRequest;
 import dev.cairn.proto.etcdserverpb.HashResponse;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
@@ -20,8 +21,6 @@ import dev.cairn.proto.etcdserverpb.MemberListRequest;
 import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
 import dev.cairn.proto.etcdserverpb.MemberUpdateRequest;
 import dev.cairn.proto.etcdserverpb.MoveLeaderRequest;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotResponse;
@@ -29,11 +28,10 @@ import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
-import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchProgressRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
-import io.grpc.stub.StreamObserver;
+import dev.cairn.proto.mvccpb.Event;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -41,12 +39,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -159,28 +153,25 @@ class FieldsTest {
     @Test
     void shouldWatchCancelAndTellItsProgress() throws Exception {
         List<String> answers = onBoth((server, client, told) -> {
-            Responses responses = new Responses();
-            StreamObserver<WatchRequest> watch = client.stub(WatchGrpc::newStub).watch(responses);
-            watch.onNext(WatchRequest.newBuilder()
-                    .setCreateRequest(WatchCreateRequest.newBuilder()
-                            .setKey(bytes("k"))
-                            .setWatchId(5)
-                            .setPrevKv(true))
-                    .build());
-            told.add("created " + responses.next());
+            var create = WatchCreateRequest.newBuilder()
+                    .setKey(bytes("k"))
+                    .setWatchId(5)
+                    .setPrevKv(true);
+            var watch = client.stubs.watch(watchOf(create));
+            told.add("created " + describe(watch.next()));
             put(client, "k", "v");
-            told.add("event " + responses.next());
+            told.add("event " + describe(watch.next()));
             put(client, "k", "w");
-            told.add("event " + responses.next());
-            watch.onNext(WatchRequest.newBuilder()
+            told.add("event " + describe(watch.next()));
+            watch.send(WatchRequest.newBuilder()
                     .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                     .build());
-            told.add("progress " + responses.next());
-            watch.onNext(WatchRequest.newBuilder()
+            told.add("progress " + describe(watch.next()));
+            watch.send(WatchRequest.newBuilder()
                     .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(5))
                     .build());
-            told.add("cancelled " + responses.next());
-            watch.onCompleted();
+            told.add("cancelled " + describe(watch.next()));
+            watch.halfClose();
         });
 
         assertThat(answers).hasSize(5).last().asString().contains("watch 5 canceled");
@@ -189,30 +180,22 @@ class FieldsTest {
     @Test
     void shouldCutALargeRevisionWhereFragmentsAreWanted() throws Exception {
         List<String> answers = onBoth((server, client, told) -> {
-            Responses responses = new Responses();
-            StreamObserver<WatchRequest> watch = client.stub(WatchGrpc::newStub)
-                    .withMaxInboundMessageSize(16 << 20)
-                    .watch(responses);
-            watch.onNext(WatchRequest.newBuilder()
-                    .setCreateRequest(WatchCreateRequest.newBuilder()
-                            .setKey(bytes("k"))
-                            .setRangeEnd(bytes("l"))
-                            .setPrevKv(true)
-                            .setFragment(true))
-                    .build());
-            told.add("created " + responses.next());
+            var keys = WatchCreateRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l"));
+            var watch = client.stubs
+                    .withLargeResponses()
+                    .watch(watchOf(keys.setPrevKv(true).setFragment(true)));
+            told.add("created " + describe(watch.next()));
             TxnRequest.Builder deletion = TxnRequest.newBuilder();
             for (int i = 0; i < LARGE_KEYS; i++) {
                 put(client, "k" + i, "v".repeat(LARGE));
-                assertThat(responses.next()).contains("k" + i);
-                deletion.addSuccess(RequestOp.newBuilder()
-                        .setRequestPut(PutRequest.newBuilder().setKey(bytes("k" + i))));
+                assertThat(describe(watch.next())).contains("k" + i);
+                deletion.addSuccessBuilder().setRequestPut(putOf("k" + i, ""));
             }
-            var done = client.stub(KVGrpc::newBlockingStub).txn(deletion.build());
+            var done = client.stubs.txn(deletion);
             assertThat(done.getSucceeded()).isTrue();
             String last = "fragment";
             while (last.contains("fragment")) {
-                last = responses.next();
+                last = describe(watch.next());
                 told.add(last);
             }
         });
@@ -220,42 +203,20 @@ class FieldsTest {
         assertThat(answers).hasSizeGreaterThan(2);
     }
 
-    private static final class Responses implements StreamObserver<WatchResponse> {
-        private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
-
-        String next() throws InterruptedException {
-            return Objects.requireNonNull(
-                    received.poll(CensusClient.WAIT_SECONDS, TimeUnit.SECONDS), "nothing came from the watch");
+    private static String describe(WatchResponse response) {
+        StringBuilder text = new StringBuilder(header(response.getHeader()))
+                .append(" watch ")
+                .append(response.getWatchId())
+                .append(response.getCreated() ? " created" : "")
+                .append(response.getCanceled() ? " canceled" : "")
+                .append(response.getFragment() ? " fragment" : "")
+                .append(response.getCancelReason());
+        for (Event event : response.getEventsList()) {
+            text.append(" " + event.getType() + event.getKv().getKey().toStringUtf8()
+                    + event.getKv().getModRevision());
+            text.append(" was " + event.getPrevKv().getValue().size());
         }
-
-        @Override
-        public void onNext(WatchResponse response) {
-            StringBuilder text = new StringBuilder(header(response.getHeader()))
-                    .append(" watch ")
-                    .append(response.getWatchId())
-                    .append(response.getCreated() ? " created" : "")
-                    .append(response.getCanceled() ? " canceled" : "")
-                    .append(response.getFragment() ? " fragment" : "")
-                    .append(response.getCancelReason());
-            response.getEventsList()
-                    .forEach(event -> text.append(' ')
-                            .append(event.getType())
-                            .append(event.getKv().getKey().toStringUtf8())
-                            .append(event.getKv().getModRevision())
-                            .append(" was ")
-                            .append(event.getPrevKv().getValue().size()));
-            received.add(text.toString());
-        }
-
-        @Override
-        public void onError(Throwable cause) {
-            received.add("failed: " + cause.getMessage());
-        }
-
-        @Override
-        public void onCompleted() {
-            received.add("completed");
-        }
+        return text.toString();
     }
 
     /** Makes the checks of a client that receives a snapshot: the total size, and the digest at the end. */
@@ -291,19 +252,11 @@ class FieldsTest {
     }
 
     private static void put(CensusClient client, String key, String value) {
-        var done = client.stub(KVGrpc::newBlockingStub)
-                .put(PutRequest.newBuilder()
-                        .setKey(bytes(key))
-                        .setValue(bytes(value))
-                        .build());
+        var done = client.stubs.kv().put(putOf(key, value).build());
         assertThat(done.hasHeader()).isTrue();
     }
 
     private static String text(Message message) {
         return TextFormat.printer().emittingSingleLine(true).printToString(message);
-    }
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
     }
 }

@@ -1,10 +1,14 @@
 package dev.cairn.it.oracle;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.testing.history.Messages.bytes;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import dev.cairn.it.kit.ServerPair;
+import dev.cairn.it.process.Http;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.DefragmentRequest;
@@ -28,10 +32,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -87,11 +87,7 @@ class KnownDifferencesTest {
             succeed(duel, Rpc.DEFRAGMENT, DefragmentRequest.getDefaultInstance());
             write(duel, 1, 2);
 
-            RangeRequest all = RangeRequest.newBuilder()
-                    .setKey(bytes("k"))
-                    .setRangeEnd(bytes("l"))
-                    .setKeysOnly(true)
-                    .build();
+            RangeRequest all = prefixOf("k").setKeysOnly(true).build();
             for (RangeRequest range : List.of(
                     all,
                     all.toBuilder().setKey(key(0)).clearRangeEnd().build(),
@@ -163,10 +159,6 @@ class KnownDifferencesTest {
         return bytes("k%03d".formatted(number) + "-".repeat(number % 131));
     }
 
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
-    }
-
     private static void succeed(Duel duel, Rpc rpc, Message request) {
         assertThat(duel.compare(new Call(rpc, request)).status()).isEqualTo(Outcome.OK);
     }
@@ -177,13 +169,9 @@ class KnownDifferencesTest {
         return response.getKvsList().stream().map(KeyValue::getLease).toList();
     }
 
-    private static String firstKeyOverTheGateway(ServerProcess server) throws IOException, InterruptedException {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(server.clientUrl() + "/v3/kv/range"))
-                .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"azAwMA==\",\"keys_only\":true}"))
-                .build();
-        return HttpClient.newHttpClient()
-                .send(request, HttpResponse.BodyHandlers.ofString())
-                .body();
+    private static String firstKeyOverTheGateway(ServerProcess server) {
+        return Http.request(
+                server, "POST", server.clientUrl() + "/v3/kv/range", "{\"key\":\"azAwMA==\",\"keys_only\":true}");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.cairn.it.oracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import dev.cairn.it.kit.ServerPair;
 import dev.cairn.it.process.Programs;
 import dev.cairn.testing.Seed;
 import java.io.IOException;

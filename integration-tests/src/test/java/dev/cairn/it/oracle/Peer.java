@@ -1,28 +1,23 @@
 package dev.cairn.it.oracle;
 
 import com.google.protobuf.Message;
+import dev.cairn.it.kit.OpenCall;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.AuthenticateResponse;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
-import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
@@ -30,10 +25,8 @@ import java.util.function.UnaryOperator;
 final class Peer implements AutoCloseable {
     private static final long CALL_LIMIT_SECONDS = 30;
 
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-
     private final String name;
-    private final ManagedChannel channel;
+    private final StubClient client;
     private final LeaseNames leases = new LeaseNames();
     private final Map<String, String> tokens =
             new HashMap<>(Map.of(Call.FORGER, "abcdefghijklmnop.3", Call.MUMBLER, "mumble mumble"));
@@ -43,10 +36,7 @@ final class Peer implements AutoCloseable {
     Peer(String name, String target, UnaryOperator<Message> fault) {
         this.name = name;
         this.fault = fault;
-        this.channel = NettyChannelBuilder.forTarget(target)
-                .usePlaintext()
-                .maxInboundMessageSize(Integer.MAX_VALUE)
-                .build();
+        this.client = StubClient.of(target).withLargeResponses();
     }
 
     Outcome call(Call call) {
@@ -93,17 +83,12 @@ final class Peer implements AutoCloseable {
 
     private Channel as(String speaker) {
         String token = tokens.get(speaker);
-        if (token == null) {
-            return channel;
-        }
-        Metadata metadata = new Metadata();
-        metadata.put(TOKEN, token);
-        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(metadata));
+        return (token == null ? client : client.withToken(token)).channel();
     }
 
     @Override
     public void close() {
-        channel.shutdownNow();
+        client.close();
     }
 
     /** For a lease whose ID the server should choose, the run uses a name; in the request this is ID 0. */
@@ -123,35 +108,12 @@ final class Peer implements AutoCloseable {
     }
 
     /** Sends one request on its own stream and returns the response. */
-    private Message exchange(Channel as, Rpc rpc, Message request) {
-        CompletableFuture<Message> answer = new CompletableFuture<>();
-        StreamObserver<Message> out =
-                ClientCalls.asyncBidiStreamingCall(as.newCall(rpc.method(), options()), new StreamObserver<>() {
-                    @Override
-                    public void onNext(Message message) {
-                        answer.complete(message);
-                    }
-
-                    @Override
-                    public void onError(Throwable failure) {
-                        answer.completeExceptionally(failure);
-                    }
-
-                    @Override
-                    public void onCompleted() {
-                        answer.completeExceptionally(new IllegalStateException("ended without an answer"));
-                    }
-                });
-        out.onNext(request);
+    private static Message exchange(Channel as, Rpc rpc, Message request) {
+        OpenCall<Message, Message> call = new OpenCall<>(as, rpc.method(), request);
         try {
-            return answer.join();
-        } catch (java.util.concurrent.CompletionException e) {
-            if (e.getCause() instanceof StatusRuntimeException status) {
-                throw status;
-            }
-            throw e;
+            return call.next();
         } finally {
-            out.onCompleted();
+            call.halfClose();
         }
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Http;
@@ -50,7 +50,7 @@ final class OldCluster implements AutoCloseable {
 
     private final Path directory;
     private final Random random;
-    private final LocalCluster processes;
+    private final ProcessCluster processes;
     private final List<Node> machines = new ArrayList<>();
     private final List<Node> nodes = new ArrayList<>();
     private Release release;
@@ -60,7 +60,7 @@ final class OldCluster implements AutoCloseable {
 
     OldCluster(Path directory, Release release, Random random) {
         this.directory = directory;
-        this.processes = LocalCluster.empty(directory);
+        this.processes = ProcessCluster.empty(directory);
         this.release = release;
         this.random = random;
     }

@@ -355,6 +355,11 @@ public final class ServerProcess implements AutoCloseable {
         return "http://127.0.0.1:" + controlPort;
     }
 
+    /** The directory with the data and the log. */
+    public Path directory() {
+        return directory;
+    }
+
     public Path dataDirectory() {
         return directory.resolve("data");
     }

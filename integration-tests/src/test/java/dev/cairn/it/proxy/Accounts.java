@@ -1,24 +1,15 @@
 package dev.cairn.it.proxy;
 
-import static dev.cairn.it.proxy.Wires.bytes;
+import static dev.cairn.testing.history.Messages.bytes;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.proto.authpb.Permission;
 import dev.cairn.proto.etcdserverpb.AuthDisableRequest;
-import dev.cairn.proto.etcdserverpb.AuthEnableRequest;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleRevokePermissionRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserDeleteRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserRevokeRoleRequest;
-import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
 
 /** Enables authentication on a server, adds users, and takes from them what they have. Confined to one thread. */
 final class Accounts {
@@ -40,44 +31,28 @@ final class Accounts {
         NOTHING,
     }
 
-    private final Channel server;
+    private final StubClient server;
 
-    Accounts(Channel server) {
+    Accounts(StubClient server) {
         this.server = server;
-        var auth = AuthGrpc.newBlockingStub(server);
-        auth.userAdd(AuthUserAddRequest.newBuilder()
-                .setName(ROOT)
-                .setPassword(PASSWORD)
-                .build());
-        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser(ROOT)
-                .setRole(ROOT)
-                .build());
-        auth.authEnable(AuthEnableRequest.getDefaultInstance());
+        server.addUser(ROOT, PASSWORD);
+        server.grantRole(ROOT, ROOT);
+        server.enableAuth();
     }
 
     /** Adds a role that may read and write all keys that begin with a slash. */
     void addRole(String role) {
-        auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(role).build());
+        root().addRole(role);
         var keys = Permission.newBuilder()
                 .setPermType(Permission.Type.READWRITE)
                 .setKey(bytes("/"))
                 .setRangeEnd(bytes("0"));
-        auth().roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                .setName(role)
-                .setPerm(keys)
-                .build());
+        root().permit(role, keys);
     }
 
     void addUser(String user, String role) {
-        auth().userAdd(AuthUserAddRequest.newBuilder()
-                .setName(user)
-                .setPassword(PASSWORD)
-                .build());
-        auth().userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser(user)
-                .setRole(role)
-                .build());
+        root().addUser(user, PASSWORD);
+        root().grantRole(user, role);
     }
 
     void take(Loss loss, String user, String role) {
@@ -105,32 +80,21 @@ final class Accounts {
                                 AuthUserDeleteRequest.newBuilder().setName(user).build());
             case LOGIN -> {
                 auth().authDisable(AuthDisableRequest.getDefaultInstance());
-                AuthGrpc.newBlockingStub(server).authEnable(AuthEnableRequest.getDefaultInstance());
+                server.enableAuth();
             }
         }
     }
 
     String logIn(String user) {
-        return AuthGrpc.newBlockingStub(server)
-                .authenticate(AuthenticateRequest.newBuilder()
-                        .setName(user)
-                        .setPassword(PASSWORD)
-                        .build())
-                .getToken();
+        return server.logIn(user, PASSWORD);
     }
 
     /** Logs in again, because an earlier token may have expired or be outdated. */
-    Channel root() {
-        return withToken(server, logIn(ROOT));
-    }
-
-    static Channel withToken(Channel channel, String token) {
-        Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
-        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    StubClient root() {
+        return server.withToken(logIn(ROOT));
     }
 
     private AuthGrpc.AuthBlockingStub auth() {
-        return AuthGrpc.newBlockingStub(root());
+        return root().auth();
     }
 }

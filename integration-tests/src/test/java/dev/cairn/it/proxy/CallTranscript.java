@@ -1,56 +1,42 @@
 package dev.cairn.it.proxy;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import dev.cairn.it.kit.OpenCall;
+import dev.cairn.it.kit.StubClient;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
+import io.grpc.StatusRuntimeException;
 import java.util.function.Function;
 
 /** A call whose responses and status are read one at a time, as texts to compare. Confined to one thread. */
 final class CallTranscript<Q, R> {
     private static final String END = "end: ";
 
-    private final ClientCall<Q, R> call;
-    private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
+    private final OpenCall<Q, R> call;
+    private final Function<R, String> describe;
 
-    CallTranscript(Channel channel, MethodDescriptor<Q, R> method, Q first, Function<R, String> describe) {
-        call = channel.newCall(method, CallOptions.DEFAULT);
-        call.start(
-                new ClientCall.Listener<>() {
-                    @Override
-                    public void onMessage(R response) {
-                        received.add(describe.apply(response));
-                    }
+    CallTranscript(StubClient client, MethodDescriptor<Q, R> method, Q first, Function<R, String> describe) {
+        this.call = client.open(method, first);
+        this.describe = describe;
+    }
 
-                    @Override
-                    public void onClose(Status status, Metadata trailers) {
-                        received.add(END + status.getCode() + (status.isOk() ? "" : " " + status.getDescription()));
-                    }
-                },
-                new Metadata());
-        call.sendMessage(first);
-        if (method.getType().clientSendsOneMessage()) {
-            call.halfClose();
-        }
+    static String text(Message message) {
+        return TextFormat.printer().emittingSingleLine(true).printToString(message);
     }
 
     /** Waits for the next response, or for the status. */
-    String next() throws InterruptedException {
-        call.request(1);
-        String next = received.poll(30, TimeUnit.SECONDS);
-        assertThat(next).as("a response or the end of the call").isNotNull();
-        return next;
+    String next() {
+        try {
+            return describe.apply(call.next());
+        } catch (StatusRuntimeException e) {
+            Status status = e.getStatus();
+            return END + status.getCode() + (status.isOk() ? "" : " " + status.getDescription());
+        }
     }
 
-    String ask(Q request) throws InterruptedException {
-        call.sendMessage(request);
+    String ask(Q request) {
+        call.send(request);
         return next();
     }
 
@@ -59,7 +45,7 @@ final class CallTranscript<Q, R> {
     }
 
     /** Skips the remaining responses, and returns the status. */
-    String end() throws InterruptedException {
+    String end() {
         String next = next();
         while (!isEnd(next)) {
             next = next();

@@ -3,9 +3,9 @@ package dev.cairn.it.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.SharedServer;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
-import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -14,12 +14,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests connections through {@code etcd gateway}. */
@@ -27,20 +27,11 @@ import org.junit.jupiter.api.io.TempDir;
 class GatewayTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
+    @RegisterExtension
+    static final SharedServer SHARED = new SharedServer();
+
     @TempDir
     Path directory;
-
-    private ServerProcess server;
-
-    @BeforeEach
-    void startServer() {
-        server = ServerProcess.start(Programs.ours(), directory);
-    }
-
-    @AfterEach
-    void stopServer() {
-        server.close();
-    }
 
     private ProxyProcess gateway(String... flags) {
         return ProxyProcess.start(Programs.ours(), "gateway", directory, flags);
@@ -48,8 +39,9 @@ class GatewayTest {
 
     @Test
     void shouldForwardCallsAndWatches() {
-        try (ProxyProcess gateway = gateway("--endpoints=http://" + server.target())) {
-            Command watch = Command.start(java.util.List.of(
+        try (ProxyProcess gateway =
+                gateway("--endpoints=http://" + SHARED.process().target())) {
+            Command watch = Command.start(List.of(
                     Programs.real("etcdctl").toString(), "--endpoints=" + gateway.target(), "watch", "a", "--rev=1"));
 
             assertThat(gateway.etcdctl("put", "a", "1").success()).isEqualTo("OK\n");
@@ -62,8 +54,8 @@ class GatewayTest {
     @Test
     void shouldLeaveOutABackendUntilItIsBack() {
         int later = Ports.next();
-        try (ProxyProcess gateway =
-                gateway("--endpoints=127.0.0.1:" + later + "," + server.target(), "--retry-delay=200ms")) {
+        try (ProxyProcess gateway = gateway(
+                "--endpoints=127.0.0.1:" + later + "," + SHARED.process().target(), "--retry-delay=200ms")) {
             for (int i = 0; i < 4; i++) {
                 assertThat(gateway.etcdctl("put", "a", "1").success()).isEqualTo("OK\n");
             }
@@ -74,10 +66,8 @@ class GatewayTest {
                 // The first connection is the gateway's own attempt; then one of the two client connections arrives.
                 back.setSoTimeout((int) LIMIT.toMillis());
                 back.accept().close();
-                Socket first = new Socket(
-                        "127.0.0.1", Integer.parseInt(gateway.target().split(":")[1]));
-                Socket second = new Socket(
-                        "127.0.0.1", Integer.parseInt(gateway.target().split(":")[1]));
+                Socket first = new Socket("127.0.0.1", gateway.port());
+                Socket second = new Socket("127.0.0.1", gateway.port());
                 back.accept().close();
                 first.close();
                 second.close();
@@ -90,8 +80,7 @@ class GatewayTest {
     @Test
     void shouldCloseConnectionsWithoutABackend() throws IOException {
         try (ProxyProcess gateway = gateway("--endpoints=127.0.0.1:" + Ports.next());
-                Socket client = new Socket(
-                        "127.0.0.1", Integer.parseInt(gateway.target().split(":")[1]))) {
+                Socket client = new Socket("127.0.0.1", gateway.port())) {
             client.setSoTimeout((int) LIMIT.toMillis());
             assertThat(client.getInputStream().read()).isEqualTo(-1);
         }
@@ -103,8 +92,7 @@ class GatewayTest {
         new Random(7).nextBytes(sent);
         try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 ProxyProcess gateway = gateway("--endpoints=127.0.0.1:" + backend.getLocalPort());
-                Socket client = new Socket(
-                        "127.0.0.1", Integer.parseInt(gateway.target().split(":")[1]));
+                Socket client = new Socket("127.0.0.1", gateway.port());
                 Socket reader = backend.accept()) {
             CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> {
                 try (OutputStream out = client.getOutputStream()) {

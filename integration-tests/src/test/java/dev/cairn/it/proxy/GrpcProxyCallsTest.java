@@ -1,11 +1,13 @@
 package dev.cairn.it.proxy;
 
-import static dev.cairn.it.proxy.Wires.bytes;
-import static dev.cairn.it.proxy.Wires.put;
-import static dev.cairn.it.proxy.Wires.serializable;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
@@ -30,6 +32,7 @@ import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
 import dev.cairn.proto.etcdserverpb.MoveLeaderRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
@@ -40,18 +43,11 @@ import dev.cairn.proto.v3electionpb.LeaderRequest;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proto.v3lockpb.LockRequest;
 import dev.cairn.testing.Ports;
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
+import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,43 +71,42 @@ class GrpcProxyCallsTest {
     @TempDir
     Path directory;
 
-    private record Step(MethodDescriptor<?, ?> method, Message request) {}
+    private record Step(MethodDescriptor<?, ?> method, Message request) {
+        Step(MethodDescriptor<?, ?> method, Message.Builder request) {
+            this(method, request.build());
+        }
+    }
+
+    private static RangeRequest.Builder serializable(String key) {
+        return rangeOf(key).setSerializable(true);
+    }
 
     private static RequestOp range(RequestOp.Builder operation, String key) {
-        return operation.setRequestRange(Wires.range(key)).build();
+        return operation.setRequestRange(rangeOf(key)).build();
     }
 
     private static List<Step> calls() {
         List<Step> steps = new ArrayList<>();
-        steps.add(new Step(KVGrpc.getPutMethod(), put("a", "1")));
-        steps.add(new Step(KVGrpc.getPutMethod(), put("b", "2")));
-        steps.add(new Step(KVGrpc.getRangeMethod(), Wires.range("a")));
+        steps.add(new Step(KVGrpc.getPutMethod(), putOf("a", "1")));
+        steps.add(new Step(KVGrpc.getPutMethod(), putOf("b", "2")));
+        steps.add(new Step(KVGrpc.getRangeMethod(), rangeOf("a")));
         steps.add(new Step(KVGrpc.getRangeMethod(), serializable("a")));
         steps.add(new Step(KVGrpc.getRangeMethod(), serializable("a")));
-        steps.add(new Step(
-                KVGrpc.getPutMethod(), put("a", "3").toBuilder().setPrevKv(true).build()));
+        steps.add(new Step(KVGrpc.getPutMethod(), putOf("a", "3").setPrevKv(true)));
         steps.add(new Step(KVGrpc.getRangeMethod(), serializable("a")));
-        steps.add(new Step(
-                KVGrpc.getRangeMethod(),
-                serializable("a").toBuilder().setRangeEnd(bytes("z")).build()));
-        steps.add(new Step(KVGrpc.getPutMethod(), put("c", "4")));
-        steps.add(new Step(
-                KVGrpc.getRangeMethod(),
-                serializable("a").toBuilder().setRangeEnd(bytes("z")).build()));
-        steps.add(new Step(
-                KVGrpc.getRangeMethod(),
-                Wires.range("a").toBuilder().setRevision(2).build()));
-        steps.add(new Step(
-                KVGrpc.getRangeMethod(),
-                Wires.range("a").toBuilder().setRevision(99).build()));
-        steps.add(new Step(KVGrpc.getRangeMethod(), Wires.range("")));
-        steps.add(new Step(KVGrpc.getPutMethod(), put("", "x")));
+        steps.add(new Step(KVGrpc.getRangeMethod(), serializable("a").setRangeEnd(bytes("z"))));
+        steps.add(new Step(KVGrpc.getPutMethod(), putOf("c", "4")));
+        steps.add(new Step(KVGrpc.getRangeMethod(), serializable("a").setRangeEnd(bytes("z"))));
+        steps.add(new Step(KVGrpc.getRangeMethod(), rangeOf("a").setRevision(2)));
+        steps.add(new Step(KVGrpc.getRangeMethod(), rangeOf("a").setRevision(99)));
+        steps.add(new Step(KVGrpc.getRangeMethod(), rangeOf("")));
+        steps.add(new Step(KVGrpc.getPutMethod(), putOf("", "x")));
         steps.add(new Step(
                 KVGrpc.getPutMethod(),
-                PutRequest.newBuilder().setKey(bytes("z")).setIgnoreValue(true).build()));
+                PutRequest.newBuilder().setKey(bytes("z")).setIgnoreValue(true)));
         steps.add(new Step(
                 KVGrpc.getPutMethod(),
-                PutRequest.newBuilder().setKey(bytes("z")).setLease(5).build()));
+                PutRequest.newBuilder().setKey(bytes("z")).setLease(5)));
         steps.add(new Step(
                 KVGrpc.getTxnMethod(),
                 TxnRequest.newBuilder()
@@ -119,108 +114,96 @@ class GrpcProxyCallsTest {
                                 .setKey(bytes("a"))
                                 .setTarget(Compare.CompareTarget.VALUE)
                                 .setValue(bytes("3")))
-                        .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "5")))
+                        .addSuccess(RequestOp.newBuilder().setRequestPut(putOf("a", "5")))
                         .addSuccess(range(RequestOp.newBuilder(), "a"))
                         .addSuccess(RequestOp.newBuilder()
                                 .setRequestTxn(TxnRequest.newBuilder().addSuccess(range(RequestOp.newBuilder(), "b"))))
-                        .addFailure(range(RequestOp.newBuilder(), "c"))
-                        .build()));
+                        .addFailure(range(RequestOp.newBuilder(), "c"))));
         steps.add(new Step(
                 KVGrpc.getTxnMethod(),
                 TxnRequest.newBuilder()
-                        .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "5")))
-                        .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "6")))
-                        .build()));
+                        .addSuccess(RequestOp.newBuilder().setRequestPut(putOf("a", "5")))
+                        .addSuccess(RequestOp.newBuilder().setRequestPut(putOf("a", "6")))));
         steps.add(new Step(KVGrpc.getRangeMethod(), serializable("a")));
         steps.add(new Step(
                 KVGrpc.getDeleteRangeMethod(),
                 DeleteRangeRequest.newBuilder()
                         .setKey(bytes("b"))
                         .setRangeEnd(bytes("\0"))
-                        .setPrevKv(true)
-                        .build()));
+                        .setPrevKv(true)));
         steps.add(new Step(KVGrpc.getRangeMethod(), serializable("b")));
         steps.add(new Step(
-                KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder().setRevision(4).build()));
+                KVGrpc.getCompactMethod(), CompactionRequest.newBuilder().setRevision(4)));
         steps.add(new Step(
-                KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder().setRevision(4).build()));
-        steps.add(new Step(
-                KVGrpc.getRangeMethod(),
-                serializable("a").toBuilder().setRevision(2).build()));
-        steps.add(new Step(KVGrpc.getRangeStreamMethod(), Wires.range("a")));
+                KVGrpc.getCompactMethod(), CompactionRequest.newBuilder().setRevision(4)));
+        steps.add(new Step(KVGrpc.getRangeMethod(), serializable("a").setRevision(2)));
+        steps.add(new Step(KVGrpc.getRangeStreamMethod(), rangeOf("a")));
         steps.add(new Step(
                 LeaseGrpc.getLeaseGrantMethod(),
-                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS).build()));
+                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS)));
         steps.add(new Step(
                 LeaseGrpc.getLeaseGrantMethod(),
-                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS).build()));
-        steps.add(new Step(
-                KVGrpc.getPutMethod(),
-                put("leased", "1").toBuilder().setLease(LEASE).build()));
+                LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS)));
+        steps.add(new Step(KVGrpc.getPutMethod(), putOf("leased", "1").setLease(LEASE)));
         steps.add(new Step(
                 LeaseGrpc.getLeaseTimeToLiveMethod(),
-                LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true).build()));
+                LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true)));
         steps.add(new Step(
                 LeaseGrpc.getLeaseTimeToLiveMethod(),
-                LeaseTimeToLiveRequest.newBuilder().setID(78).build()));
+                LeaseTimeToLiveRequest.newBuilder().setID(78)));
         steps.add(new Step(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance()));
         steps.add(new Step(
                 LeaseGrpc.getLeaseKeepAliveMethod(),
-                LeaseKeepAliveRequest.newBuilder().setID(LEASE).build()));
+                LeaseKeepAliveRequest.newBuilder().setID(LEASE)));
         steps.add(new Step(
                 LeaseGrpc.getLeaseRevokeMethod(),
-                LeaseRevokeRequest.newBuilder().setID(LEASE).build()));
+                LeaseRevokeRequest.newBuilder().setID(LEASE)));
         steps.add(new Step(
                 LeaseGrpc.getLeaseRevokeMethod(),
-                LeaseRevokeRequest.newBuilder().setID(LEASE).build()));
-        steps.add(new Step(KVGrpc.getRangeMethod(), Wires.range("leased")));
+                LeaseRevokeRequest.newBuilder().setID(LEASE)));
+        steps.add(new Step(KVGrpc.getRangeMethod(), rangeOf("leased")));
         steps.add(new Step(
                 ClusterGrpc.getMemberListMethod(),
                 dev.cairn.proto.etcdserverpb.MemberListRequest.getDefaultInstance()));
         steps.add(new Step(
                 ClusterGrpc.getMemberRemoveMethod(),
-                MemberRemoveRequest.newBuilder().setID(1).build()));
+                MemberRemoveRequest.newBuilder().setID(1)));
         steps.add(new Step(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance()));
         steps.add(new Step(
                 MaintenanceGrpc.getMoveLeaderMethod(),
-                MoveLeaderRequest.newBuilder().setTargetID(1).build()));
+                MoveLeaderRequest.newBuilder().setTargetID(1)));
         steps.add(new Step(
                 AuthGrpc.getUserAddMethod(),
-                AuthUserAddRequest.newBuilder().setName("u").setPassword("p").build()));
+                AuthUserAddRequest.newBuilder().setName("u").setPassword("p")));
         steps.add(new Step(
                 AuthGrpc.getUserAddMethod(),
-                AuthUserAddRequest.newBuilder().setName("u").setPassword("p").build()));
+                AuthUserAddRequest.newBuilder().setName("u").setPassword("p")));
         steps.add(new Step(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance()));
         steps.add(new Step(
-                AuthGrpc.getRoleAddMethod(),
-                AuthRoleAddRequest.newBuilder().setName("r").build()));
+                AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName("r")));
         steps.add(new Step(
-                AuthGrpc.getRoleGetMethod(),
-                AuthRoleGetRequest.newBuilder().setRole("none").build()));
+                AuthGrpc.getRoleGetMethod(), AuthRoleGetRequest.newBuilder().setRole("none")));
         steps.add(new Step(
                 AuthGrpc.getAuthenticateMethod(),
-                AuthenticateRequest.newBuilder().setName("u").setPassword("p").build()));
+                AuthenticateRequest.newBuilder().setName("u").setPassword("p")));
         steps.add(new Step(
                 LockGrpc.getLockMethod(),
-                LockRequest.newBuilder().setName(bytes("l")).setLease(12345).build()));
+                LockRequest.newBuilder().setName(bytes("l")).setLease(12345)));
         steps.add(new Step(
-                ElectionGrpc.getLeaderMethod(),
-                LeaderRequest.newBuilder().setName(bytes("e")).build()));
+                ElectionGrpc.getLeaderMethod(), LeaderRequest.newBuilder().setName(bytes("e"))));
         return steps;
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "--namespace=some/where/", "--experimental-serializable-ordering"})
-    void shouldAnswerAsEtcdsProxyDoes(String flag) throws InterruptedException {
+    void shouldAnswerAsEtcdsProxyDoes(String flag) {
         List<String> real = responses(Programs.real("etcd"), "real", flag);
         List<String> ours = responses(Programs.ours(), "ours", flag);
 
         assertThat(ours).isEqualTo(real);
     }
 
-    private List<String> responses(Path proxyProgram, String name, String flag) throws InterruptedException {
+    private List<String> responses(Path proxyProgram, String name, String flag) {
         Path home = directory.resolve(name);
         try (ServerProcess server = ServerProcess.start(Programs.real("etcd"), home)) {
             int port = Ports.next();
@@ -231,61 +214,32 @@ class GrpcProxyCallsTest {
             }
             try (ProxyProcess proxy =
                     ProxyProcess.start(proxyProgram, "grpc-proxy", home, port, flags.toArray(String[]::new))) {
-                ManagedChannel channel = Wires.connect(proxy.target());
-                try {
+                try (StubClient client = StubClient.of(proxy.target())) {
                     List<String> lines = new ArrayList<>();
                     for (Step step : calls()) {
-                        lines.add(step.method().getFullMethodName() + " {" + Wires.text(step.request()) + "} "
-                                + call(channel, step));
+                        lines.add(step.method().getFullMethodName() + " {" + CallTranscript.text(step.request()) + "} "
+                                + call(client, step));
                     }
-                    lines.addAll(watches(channel));
+                    lines.addAll(watches(client));
                     return lines;
-                } finally {
-                    channel.shutdownNow();
                 }
             }
         }
     }
 
     @SuppressWarnings("unchecked")
-    private static String call(ManagedChannel channel, Step step) {
-        MethodDescriptor<Message, Message> method = (MethodDescriptor<Message, Message>) step.method();
-        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS);
-        CompletableFuture<Message> response = new CompletableFuture<>();
-        StreamObserver<Message> observer = new StreamObserver<>() {
-            @Override
-            public void onNext(Message message) {
-                response.complete(message);
-            }
-
-            @Override
-            public void onError(Throwable error) {
-                response.completeExceptionally(error);
-            }
-
-            @Override
-            public void onCompleted() {
-                response.completeExceptionally(
-                        Status.UNKNOWN.withDescription("no answer").asRuntimeException());
-            }
-        };
+    private static String call(StubClient client, Step step) {
         try {
-            if (method.getType() == MethodDescriptor.MethodType.UNARY) {
-                ClientCalls.asyncUnaryCall(channel.newCall(method, options), step.request(), observer);
-            } else if (method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING) {
-                ClientCalls.asyncServerStreamingCall(channel.newCall(method, options), step.request(), observer);
-            } else {
-                ClientCalls.asyncBidiStreamingCall(channel.newCall(method, options), observer)
-                        .onNext(step.request());
-            }
-            return shown(response.join());
-        } catch (CompletionException e) {
-            return "error: " + Status.fromThrowable(e).getDescription();
+            return shown(client.open((MethodDescriptor<Message, Message>) step.method(), step.request())
+                    .next());
+        } catch (StatusRuntimeException e) {
+            return "error: "
+                    + (e.getStatus().isOk() ? "no answer" : e.getStatus().getDescription());
         }
     }
 
     private static String shown(Message message) {
-        return Wires.text(message)
+        return CallTranscript.text(message)
                 .replaceAll("cluster_id: -?[0-9]+ ?", "")
                 .replaceAll("member_id: -?[0-9]+ ?", "")
                 // The proxies generate some headers themselves, without all values.
@@ -294,24 +248,27 @@ class GrpcProxyCallsTest {
                 .replaceAll("hash: -?[0-9]+", "hash");
     }
 
-    private static List<String> watches(ManagedChannel channel) throws InterruptedException {
+    private static List<String> watches(StubClient client) {
         List<String> seen = new ArrayList<>();
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-        try (Wires.Watching watching = new Wires.Watching(channel)) {
-            watching.create(WatchCreateRequest.newBuilder().setKey(bytes("w")).setPrevKv(true));
+
+        try (var watching = client.watch(
+                watchOf(WatchCreateRequest.newBuilder().setKey(bytes("w")).setPrevKv(true)))) {
             seen.add(shown(watching.next()));
-            kv.put(put("w", "1"));
+            client.put("w", "1");
             seen.add(shown(watching.next()));
-            kv.put(put("w", "2"));
+            client.put("w", "2");
             seen.add(shown(watching.next()));
-            kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("w")).build());
+            client.delete("w");
             seen.add(shown(watching.next()));
             // An invalid range, and a compacted revision.
-            watching.create(WatchCreateRequest.newBuilder().setKey(bytes("b")).setRangeEnd(bytes("a")));
+            watching.send(
+                    watchOf(WatchCreateRequest.newBuilder().setKey(bytes("b")).setRangeEnd(bytes("a"))));
             seen.add(shown(watching.next()));
-            watching.create(WatchCreateRequest.newBuilder().setKey(bytes("w")).setStartRevision(-1));
+            watching.send(
+                    watchOf(WatchCreateRequest.newBuilder().setKey(bytes("w")).setStartRevision(-1)));
             seen.add(shown(watching.next()));
-            watching.create(WatchCreateRequest.newBuilder().setKey(bytes("old")).setStartRevision(1));
+            watching.send(
+                    watchOf(WatchCreateRequest.newBuilder().setKey(bytes("old")).setStartRevision(1)));
             seen.add(shown(watching.next()));
             seen.add(shown(watching.next()));
             watching.send(WatchRequest.newBuilder()
@@ -319,14 +276,13 @@ class GrpcProxyCallsTest {
                     .build());
             seen.add(shown(watching.next()));
         }
-        try (Wires.Watching filtered = new Wires.Watching(channel)) {
-            filtered.create(WatchCreateRequest.newBuilder()
-                    .setKey(bytes("f"))
-                    .setRangeEnd(bytes("g"))
-                    .addFilters(WatchCreateRequest.FilterType.NOPUT));
+        try (var filtered = client.watch(watchOf(WatchCreateRequest.newBuilder()
+                .setKey(bytes("f"))
+                .setRangeEnd(bytes("g"))
+                .addFilters(WatchCreateRequest.FilterType.NOPUT)))) {
             seen.add(shown(filtered.next()));
-            kv.put(put("f1", "1"));
-            kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("f1")).build());
+            client.put("f1", "1");
+            client.delete("f1");
             seen.add(shown(filtered.next()));
         }
         return seen;

@@ -1,32 +1,28 @@
 package dev.cairn.it.proxy;
 
-import static dev.cairn.it.proxy.Wires.bytes;
-import static dev.cairn.it.proxy.Wires.put;
-import static dev.cairn.it.proxy.Wires.range;
-import static dev.cairn.it.proxy.Wires.serializable;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.OpenCall;
+import dev.cairn.it.kit.SharedServer;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.ClusterGrpc;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
-import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
-import dev.cairn.proto.etcdserverpb.MemberListRequest;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
+import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.proto.mvccpb.Event;
 import dev.cairn.testing.Ports;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -36,15 +32,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the functions of our gRPC proxy beyond forwarding, in front of our own server. */
@@ -52,15 +45,19 @@ import org.junit.jupiter.api.io.TempDir;
 class GrpcProxyTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
+    @RegisterExtension
+    static final SharedServer SHARED = new SharedServer();
+
     @TempDir
     Path directory;
 
-    private ServerProcess server;
+    private ServerProcess server = SHARED.process();
     private final List<AutoCloseable> opened = new ArrayList<>();
 
-    @BeforeEach
-    void startServer() {
+    /** For a test that stops the server, reads its metrics or enables authentication. */
+    private void useOwnServer() {
         server = ServerProcess.start(Programs.ours(), directory);
+        opened.add(0, server);
     }
 
     @AfterEach
@@ -68,7 +65,6 @@ class GrpcProxyTest {
         for (AutoCloseable open : opened) {
             open.close();
         }
-        server.close();
     }
 
     private ProxyProcess proxy(String... flags) {
@@ -82,10 +78,10 @@ class GrpcProxyTest {
         return proxy;
     }
 
-    private ManagedChannel connect(String target) {
-        ManagedChannel channel = Wires.connect(target);
-        opened.add(0, channel::shutdownNow);
-        return channel;
+    private StubClient connect(String target) {
+        StubClient client = StubClient.of(target).withLargeResponses();
+        opened.add(0, client);
+        return client;
     }
 
     private static HttpResponse<String> get(String target, String path) throws IOException, InterruptedException {
@@ -123,42 +119,48 @@ class GrpcProxyTest {
     @Test
     void shouldServeFromTheCacheUntilAWriteInvalidatesIt() {
         ProxyProcess proxy = proxy();
-        KVGrpc.KVBlockingStub through = KVGrpc.newBlockingStub(connect(proxy.target()));
-        KVGrpc.KVBlockingStub past = KVGrpc.newBlockingStub(connect(server.target()));
-        through.put(put("a", "1"));
-        through.range(range("a"));
+        StubClient through = connect(proxy.target());
+        StubClient past = connect(server.target());
+        through.put("a", "1");
+        through.get("a");
 
-        past.put(put("a", "2"));
-        assertThat(through.range(serializable("a")).getKvs(0).getValue().toStringUtf8())
+        past.put("a", "2");
+        assertThat(through.get(rangeOf("a").setSerializable(true))
+                        .getKvs(0)
+                        .getValue()
+                        .toStringUtf8())
                 .as("a write that did not go through the proxy is not noticed")
                 .isEqualTo("1");
-        assertThat(through.range(range("a")).getKvs(0).getValue().toStringUtf8())
-                .isEqualTo("2");
-        through.put(put("a", "3"));
-        assertThat(through.range(serializable("a")).getKvs(0).getValue().toStringUtf8())
+        assertThat(through.get("a").getKvs(0).getValue().toStringUtf8()).isEqualTo("2");
+        through.put("a", "3");
+        assertThat(through.get(rangeOf("a").setSerializable(true))
+                        .getKvs(0)
+                        .getValue()
+                        .toStringUtf8())
                 .isEqualTo("3");
         assertThat(metric(proxy.target(), "/proxy/metrics", "etcd_grpc_proxy_cache_hits_total"))
                 .isEqualTo(1);
     }
 
     @Test
-    void shouldShareOneWatchAmongMany() throws InterruptedException {
+    void shouldShareOneWatchAmongMany() {
+        useOwnServer();
         ProxyProcess proxy = proxy();
-        ManagedChannel channel = connect(proxy.target());
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-        List<Wires.Watching> streams = new ArrayList<>();
+        StubClient client = connect(proxy.target());
+
+        List<OpenCall<WatchRequest, WatchResponse>> streams = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
-            Wires.Watching stream = new Wires.Watching(channel);
-            opened.add(0, stream);
+            var stream = client.watch(
+                    watchOf(WatchCreateRequest.newBuilder().setKey(bytes("w")).setPrevKv(true)));
             streams.add(stream);
-            for (int j = 0; j < 4; j++) {
-                stream.create(WatchCreateRequest.newBuilder().setKey(bytes("w")).setPrevKv(j == 0));
-                assertThat(stream.next().getCreated()).isTrue();
+            assertThat(stream.next().getCreated()).isTrue();
+            for (int j = 1; j < 4; j++) {
+                assertThat(stream.send(watchOf("w")).next().getCreated()).isTrue();
             }
         }
-        long revision = kv.put(put("w", "1")).getHeader().getRevision();
+        long revision = client.put("w", "1");
 
-        for (Wires.Watching stream : streams) {
+        for (var stream : streams) {
             for (int j = 0; j < 4; j++) {
                 WatchResponse response = stream.next();
                 assertThat(response.getHeader().getRevision()).isEqualTo(revision);
@@ -176,24 +178,23 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldCoalesceWatchersThatHaveCaughtUp() throws InterruptedException {
+    void shouldCoalesceWatchersThatHaveCaughtUp() {
+        useOwnServer();
         ProxyProcess proxy = proxy();
-        ManagedChannel channel = connect(proxy.target());
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-        long first = kv.put(put("w", "1")).getHeader().getRevision();
-        kv.put(put("w", "2"));
-        Wires.Watching stream = new Wires.Watching(channel);
-        opened.add(0, stream);
-        stream.create(WatchCreateRequest.newBuilder().setKey(bytes("w")));
+        StubClient client = connect(proxy.target());
+
+        long first = client.put("w", "1");
+        client.put("w", "2");
+        var stream = client.watch(watchOf("w"));
         assertThat(stream.next().getCreated()).isTrue();
-        stream.create(WatchCreateRequest.newBuilder().setKey(bytes("w")).setStartRevision(first));
+        stream.send(watchOf(WatchCreateRequest.newBuilder().setKey(bytes("w")).setStartRevision(first)));
         assertThat(stream.next().getCreated()).isTrue();
         WatchResponse past = stream.next();
         assertThat(past.getWatchId()).isEqualTo(1);
         assertThat(past.getEventsCount()).isEqualTo(2);
 
         for (int value = 3; value < 6; value++) {
-            kv.put(put("w", "" + value));
+            client.put("w", "" + value);
             List<String> seen = new ArrayList<>();
             for (int i = 0; i < 2; i++) {
                 WatchResponse response = stream.next();
@@ -207,50 +208,40 @@ class GrpcProxyTest {
     }
 
     @Test
-    void shouldResumeWatchesAfterARestartOfTheServer() throws InterruptedException {
+    void shouldResumeWatchesAfterARestartOfTheServer() {
+        useOwnServer();
         ProxyProcess proxy = proxy();
-        ManagedChannel channel = connect(proxy.target());
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-        Wires.Watching stream = new Wires.Watching(channel);
-        opened.add(0, stream);
-        stream.create(WatchCreateRequest.newBuilder().setKey(bytes("w")));
+        StubClient client = connect(proxy.target());
+
+        var stream = client.watch(watchOf("w"));
         assertThat(stream.next().getCreated()).isTrue();
-        kv.put(put("w", "1"));
+        client.put("w", "1");
         assertThat(stream.next().getEventsCount()).isEqualTo(1);
 
         server.kill();
         server.start();
         await().atMost(LIMIT)
                 .ignoreExceptions()
-                .until(() -> kv.put(put("w", "2")).hasHeader());
+                .until(() -> client.kv().put(putOf("w", "2").build()).hasHeader());
         WatchResponse response = stream.next();
         assertThat(response.getEvents(0).getKv().getValue().toStringUtf8()).isEqualTo("2");
     }
 
     @Test
-    void shouldDeliverEveryEventToASlowClient() throws InterruptedException {
+    void shouldDeliverEveryEventToASlowClient() {
         int revisions = 3_000;
         ByteString value = ByteString.copyFrom(new byte[20_000]);
         ProxyProcess proxy = proxy();
-        ManagedChannel channel = connect(proxy.target());
-        Wires.Watching slow = new Wires.Watching(channel);
-        opened.add(0, slow);
-        slow.create(WatchCreateRequest.newBuilder().setKey(bytes("w")));
+        StubClient client = connect(proxy.target());
+        var slow = client.watch(watchOf("w"));
         assertThat(slow.next().getCreated()).isTrue();
-        Wires.Watching quick = new Wires.Watching(connect(proxy.target()));
-        opened.add(0, quick);
-        quick.create(WatchCreateRequest.newBuilder().setKey(bytes("w")));
+        var quick = connect(proxy.target()).watch(watchOf("w"));
         assertThat(quick.next().getCreated()).isTrue();
 
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(connect(server.target()));
+        StubClient direct = connect(server.target());
         long last = 0;
         for (int i = 0; i < revisions; i++) {
-            last = kv.put(PutRequest.newBuilder()
-                            .setKey(bytes("w"))
-                            .setValue(value)
-                            .build())
-                    .getHeader()
-                    .getRevision();
+            last = direct.put("w", value);
             assertThat(quick.next().getEventsCount())
                     .as("the other is not held up")
                     .isPositive();
@@ -267,49 +258,34 @@ class GrpcProxyTest {
     void shouldSkipAnUnreachableEndpoint() {
         int nobody = Ports.next();
         ProxyProcess proxy = proxy("--endpoints=127.0.0.1:" + nobody);
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(connect(proxy.target()));
+        StubClient client = connect(proxy.target());
 
         for (int i = 0; i < 20; i++) {
-            assertThat(kv.put(put("a", "" + i)).hasHeader()).isTrue();
+            assertThat(client.kv().put(putOf("a", "" + i).build()).hasHeader()).isTrue();
         }
     }
 
     @Test
-    void shouldKeepALeaseAliveForManyAtOnce() throws InterruptedException {
+    void shouldKeepALeaseAliveForManyAtOnce() {
+        useOwnServer();
         ProxyProcess proxy = proxy();
-        ManagedChannel channel = connect(proxy.target());
-        LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(channel);
-        leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(9).setTTL(100).build());
-        BlockingQueue<LeaseKeepAliveResponse> came = new LinkedBlockingQueue<>();
+        StubClient client = connect(proxy.target());
+        client.grant(9, 100);
+        LeaseKeepAliveRequest living =
+                LeaseKeepAliveRequest.newBuilder().setID(9).build();
+        List<OpenCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> streams = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            StreamObserver<LeaseKeepAliveRequest> stream = LeaseGrpc.newStub(channel)
-                    .leaseKeepAlive(new StreamObserver<>() {
-                        @Override
-                        public void onNext(LeaseKeepAliveResponse response) {
-                            came.add(response);
-                        }
-
-                        @Override
-                        public void onError(Throwable error) {
-                            // The stream ends with the test.
-                        }
-
-                        @Override
-                        public void onCompleted() {
-                            // The stream ends with the test.
-                        }
-                    });
-            for (int j = 0; j < 100; j++) {
-                stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(9).build());
+            var stream = client.open(LeaseGrpc.getLeaseKeepAliveMethod(), living);
+            for (int j = 1; j < 100; j++) {
+                stream.send(living);
             }
-            stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(10).build());
-            stream.onCompleted();
+            stream.send(living.toBuilder().setID(10).build()).halfClose();
+            streams.add(stream);
         }
         int alive = 0;
         int gone = 0;
         for (int i = 0; i < 303; i++) {
-            LeaseKeepAliveResponse response = came.poll(LIMIT.toSeconds(), TimeUnit.SECONDS);
-            assertThat(response).isNotNull();
+            LeaseKeepAliveResponse response = streams.get(i % 3).next();
             if (response.getID() == 9 && response.getTTL() == 100) {
                 alive++;
             } else if (response.getID() == 10 && response.getTTL() == 0) {
@@ -324,10 +300,7 @@ class GrpcProxyTest {
         assertThat(metric(server.target(), "/metrics", counted))
                 .as("renewals that the member saw")
                 .isBetween(2.0, 250.0);
-        assertThat(leases.leaseTimeToLive(
-                                LeaseTimeToLiveRequest.newBuilder().setID(9).build())
-                        .getTTL())
-                .isPositive();
+        assertThat(client.timeToLive(9).getTTL()).isPositive();
     }
 
     @Test
@@ -339,16 +312,13 @@ class GrpcProxyTest {
 
         assertThat(one.etcdctl("get", "", "--from-key").success()).isEqualTo("a\n1\n");
         assertThat(two.etcdctl("del", "a", "--prev-kv").success()).isEqualTo("1\na\n2\n");
-        assertThat(KVGrpc.newBlockingStub(connect(server.target()))
-                        .range(range("one/a"))
-                        .getKvs(0)
-                        .getValue()
-                        .toStringUtf8())
+        assertThat(connect(server.target()).get("one/a").getKvs(0).getValue().toStringUtf8())
                 .isEqualTo("1");
     }
 
     @Test
     void shouldForwardTheCallersCredentials() {
+        useOwnServer();
         ProxyProcess proxy = proxy();
         for (String line : List.of(
                 "user add root:root",
@@ -379,23 +349,20 @@ class GrpcProxyTest {
     void shouldFindOtherProxies() {
         ProxyProcess one = proxy("--resolver-prefix=___grpc_proxy", "--resolver-ttl=3");
         ProxyProcess two = proxy("--resolver-prefix=___grpc_proxy", "--resolver-ttl=3");
-        ClusterGrpc.ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(connect(one.target()));
+        StubClient client = connect(one.target());
 
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(
-                                cluster.memberList(MemberListRequest.getDefaultInstance()).getMembersList().stream()
-                                        .map(member -> member.getClientURLs(0)))
+                .untilAsserted(() -> assertThat(client.members().stream().map(member -> member.getClientURLs(0)))
                         .containsExactlyInAnyOrder(one.target(), two.target()));
         two.close();
         await().atMost(LIMIT)
-                .untilAsserted(() -> assertThat(
-                                cluster.memberList(MemberListRequest.getDefaultInstance()).getMembersList().stream()
-                                        .map(member -> member.getClientURLs(0)))
+                .untilAsserted(() -> assertThat(client.members().stream().map(member -> member.getClientURLs(0)))
                         .containsExactly(one.target()));
     }
 
     @Test
     void shouldReportItsHealth() throws Exception {
+        useOwnServer();
         int metricsPort = Ports.next();
         ProxyProcess proxy = proxy("--metrics-addr=http://127.0.0.1:" + metricsPort, "--enable-pprof", "--debug");
         for (String target : List.of(proxy.target(), "127.0.0.1:" + metricsPort)) {
@@ -412,8 +379,7 @@ class GrpcProxyTest {
         HttpResponse<String> sick = get(proxy.target(), "/health");
         assertThat(sick.body()).startsWith("{\"health\":\"false\",\"reason\":\"GET ERROR:");
         assertThat(get(proxy.target(), "/metrics").statusCode()).isEqualTo(500);
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(connect(proxy.target()))
-                .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-        assertThatThrownBy(() -> kv.put(put("a", "1"))).isInstanceOf(StatusRuntimeException.class);
+        StubClient client = connect(proxy.target()).withDeadline(LIMIT);
+        assertThatThrownBy(() -> client.put("a", "1")).isInstanceOf(StatusRuntimeException.class);
     }
 }

@@ -9,7 +9,6 @@ import dev.cairn.testing.tls.Authority;
 import dev.cairn.testing.tls.TlsClient;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,15 +39,12 @@ class GrpcProxyTlsTest {
         Authority.write(authority.nameless(), file("proxy.pem"), file("proxy.key"));
         authority.writeRevocations(file("crl"));
         new Authority().write(file("other-ca.pem"));
-        ServerProcess server = ServerProcess.prepare(Programs.ours(), directory).reserve();
-        String url = "https://" + server.target();
-        server.withFlags(
-                "--listen-client-urls=" + url,
-                "--advertise-client-urls=" + url,
-                "--cert-file=" + file("server.pem"),
-                "--key-file=" + file("server.key"),
-                "--trusted-ca-file=" + file("ca.pem"),
-                "--client-cert-auth");
+        ServerProcess server = ServerProcess.prepare(Programs.ours(), directory)
+                .withClientTls(List.of(
+                        "--cert-file=" + file("server.pem"),
+                        "--key-file=" + file("server.key"),
+                        "--trusted-ca-file=" + file("ca.pem"),
+                        "--client-cert-auth"));
         server.start();
         return server;
     }
@@ -84,7 +80,7 @@ class GrpcProxyTlsTest {
                             .exit())
                     .as("a client without a certificate")
                     .isNotZero();
-            int port = URI.create("//" + proxy.target()).getPort();
+            int port = proxy.port();
             assertChecksResumedSessions(port);
             assertClosesRevokedConnection(port);
         }

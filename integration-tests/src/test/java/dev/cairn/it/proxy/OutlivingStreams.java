@@ -1,20 +1,19 @@
 package dev.cairn.it.proxy;
 
-import static dev.cairn.it.proxy.Wires.bytes;
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
-import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchProgressRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
@@ -24,7 +23,6 @@ import dev.cairn.proto.v3electionpb.ElectionGrpc;
 import dev.cairn.proto.v3electionpb.LeaderRequest;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proto.v3lockpb.LockRequest;
-import io.grpc.Channel;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -50,24 +48,22 @@ final class OutlivingStreams {
     private final ServerProcess server;
     private final Accounts accounts;
     private final String token;
-    private final Channel user;
+    private final StubClient user;
     private final String prefix;
 
     /** @param prefix of keys that nothing else uses */
-    OutlivingStreams(ServerProcess server, Accounts accounts, Channel route, String token, String prefix) {
+    OutlivingStreams(ServerProcess server, Accounts accounts, StubClient route, String token, String prefix) {
         this.server = server;
         this.accounts = accounts;
         this.token = token;
-        this.user = Accounts.withToken(route, token);
+        this.user = route.withToken(token);
         this.prefix = prefix;
     }
 
     /** Expects an event, asks for progress unless a gRPC proxy would ignore that, cancels, and watches again. */
-    Callable<List<String>> watch(boolean progress) throws InterruptedException {
+    Callable<List<String>> watch(boolean progress) {
         String key = prefix + "watched";
-        WatchRequest create = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes(key)))
-                .build();
+        WatchRequest create = watchOf(key);
         WatchRequest ask = WatchRequest.newBuilder()
                 .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                 .build();
@@ -88,15 +84,14 @@ final class OutlivingStreams {
 
     private static String describe(WatchResponse response) {
         return response.getEventsCount() + " events "
-                + Wires.text(response.toBuilder().clearHeader().clearEvents().build());
+                + CallTranscript.text(
+                        response.toBuilder().clearHeader().clearEvents().build());
     }
 
-    Callable<List<String>> keepAlive(boolean withKey) throws InterruptedException {
+    Callable<List<String>> keepAlive(boolean withKey) {
         long lease = grant();
         if (withKey) {
-            kv().put(Wires.put(prefix + "leased", "").toBuilder()
-                    .setLease(lease)
-                    .build());
+            accounts.root().put(prefix + "leased", "", lease);
         }
         var renewal = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
         var call = new CallTranscript<>(
@@ -106,7 +101,7 @@ final class OutlivingStreams {
     }
 
     /** The leader proclaims a value, and then makes way for another one. */
-    Callable<List<String>> observe() throws InterruptedException {
+    Callable<List<String>> observe() {
         String name = prefix + "observed";
         put(name + "/1", "first");
         put(name + "/2", "successor");
@@ -153,7 +148,8 @@ final class OutlivingStreams {
         await().pollInterval(Duration.ofMillis(5)).until(() -> watchers() > before);
         return () -> {
             delete(name + "/holder");
-            return List.of(outcome.call(), kv().range(below(name)).getCount() + " keys");
+            return List.of(
+                    outcome.call(), accounts.root().get(prefixOf(name + "/")).getCount() + " keys");
         };
     }
 
@@ -168,16 +164,17 @@ final class OutlivingStreams {
     }
 
     /** Reads the keys below the name, which must be more than the connections buffer. */
-    Callable<List<String>> rangeStream(String name) throws InterruptedException {
-        return paused(new CallTranscript<>(user, KVGrpc.getRangeStreamMethod(), below(name), chunk -> "chunk"));
+    Callable<List<String>> rangeStream(String name) {
+        return paused(new CallTranscript<>(
+                user, KVGrpc.getRangeStreamMethod(), prefixOf(name + "/").build(), chunk -> "chunk"));
     }
 
-    Callable<List<String>> snapshot() throws InterruptedException {
+    Callable<List<String>> snapshot() {
         return paused(new CallTranscript<>(
                 user, MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), chunk -> "chunk"));
     }
 
-    private static Callable<List<String>> paused(CallTranscript<?, ?> call) throws InterruptedException {
+    private static Callable<List<String>> paused(CallTranscript<?, ?> call) {
         assertThat(call.next()).isEqualTo("chunk");
         return () -> List.of(call.end());
     }
@@ -239,27 +236,15 @@ final class OutlivingStreams {
         return Base64.getEncoder().encodeToString(bytes(text).toByteArray());
     }
 
-    private static RangeRequest below(String name) {
-        return Wires.range(name + "/").toBuilder()
-                .setRangeEnd(bytes(name + "0"))
-                .build();
-    }
-
     private long grant() {
-        return LeaseGrpc.newBlockingStub(accounts.root())
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
-                .getID();
+        return accounts.root().grant(600);
     }
 
     private void put(String key, String value) {
-        kv().put(Wires.put(key, value));
+        accounts.root().put(key, value);
     }
 
     private void delete(String key) {
-        kv().deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)).build());
-    }
-
-    private KVGrpc.KVBlockingStub kv() {
-        return KVGrpc.newBlockingStub(accounts.root());
+        accounts.root().delete(key);
     }
 }

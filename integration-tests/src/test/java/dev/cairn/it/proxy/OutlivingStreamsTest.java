@@ -2,14 +2,11 @@ package dev.cairn.it.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.proxy.Accounts.Loss;
 import dev.cairn.proto.EtcdError;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import io.grpc.Channel;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,9 +116,9 @@ class OutlivingStreamsTest {
         private final Plan plan;
         private final boolean real;
         private final ServerProcess server;
-        private final Channel direct;
+        private final StubClient direct;
         private final Accounts accounts;
-        private final Map<String, Channel> routes = new LinkedHashMap<>();
+        private final Map<String, StubClient> routes = new LinkedHashMap<>();
 
         Side(Plan plan, boolean real) throws IOException {
             this.plan = plan;
@@ -146,7 +143,7 @@ class OutlivingStreamsTest {
                 }
             }
             for (int i = 0; i < 40; i++) {
-                KVGrpc.newBlockingStub(direct).put(Wires.put("/large/" + i, "x".repeat(200_000)));
+                direct.put("/large/" + i, "x".repeat(200_000));
             }
             accounts = new Accounts(direct);
         }
@@ -177,12 +174,13 @@ class OutlivingStreamsTest {
             return seen;
         }
 
-        private Map<String, Callable<List<String>>> open(String route, Channel channel, String user) throws Exception {
+        private Map<String, Callable<List<String>>> open(String route, StubClient client, String user)
+                throws Exception {
             String prefix = "/" + user + "/" + route + "/";
             Map<String, Callable<List<String>>> calls = new LinkedHashMap<>();
-            calls.put("watch", streams(channel, user, prefix).watch(!route.equals(GRPC_PROXY)));
-            calls.put("snapshot", streams(channel, user + "-admin", prefix).snapshot());
-            OutlivingStreams streams = streams(channel, user, prefix);
+            calls.put("watch", streams(client, user, prefix).watch(!route.equals(GRPC_PROXY)));
+            calls.put("snapshot", streams(client, user + "-admin", prefix).snapshot());
+            OutlivingStreams streams = streams(client, user, prefix);
             // etcd's gRPC proxy drops the token of some calls. Ours must answer those as etcd's member does.
             OutlivingStreams dropped = real && route.equals(GRPC_PROXY) ? streams(direct, user, prefix) : streams;
             calls.put("observe", dropped.observe());
@@ -202,18 +200,15 @@ class OutlivingStreamsTest {
             return calls;
         }
 
-        private OutlivingStreams streams(Channel channel, String user, String prefix) {
-            return new OutlivingStreams(server, accounts, channel, accounts.logIn(user), prefix);
+        private OutlivingStreams streams(StubClient client, String user, String prefix) {
+            return new OutlivingStreams(server, accounts, client, accounts.logIn(user), prefix);
         }
     }
 
     /** The window is fixed, so that a stream that is not read stays unfinished on the server. */
-    private Channel connect(String target) {
-        ManagedChannel channel = NettyChannelBuilder.forTarget(target)
-                .usePlaintext()
-                .flowControlWindow(1 << 20)
-                .build();
-        stops.push(channel::shutdownNow);
-        return channel;
+    private StubClient connect(String target) {
+        StubClient client = StubClient.of(target, builder -> builder.flowControlWindow(1 << 20));
+        stops.push(client::close);
+        return client;
     }
 }

@@ -1,19 +1,17 @@
 package dev.cairn.it.scale;
 
+import static dev.cairn.it.kit.KvRequests.putOf;
 import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.PutResponse;
-import io.grpc.Channel;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,20 +53,18 @@ class LargeValueBurstTest {
         Path server = ours ? ours() : real();
         Consumer<ServerProcess> sized = member -> member.withVariables(Map.of(
                 "CAIRN_JAVA_OPTS", "-XX:MaxRAM=1g", "GOFAIL_FAILPOINTS", slowDisks ? "walBeforeSync=sleep(500)" : ""));
-        try (LocalCluster cluster = LocalCluster.bootstrap(
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(
                 directory, List.of("--quota-backend-bytes=8000000000"), sized, server, server, server)) {
             cluster.makeLeader(0);
             // Small writes have connections of their own, so that they wait only inside the members.
-            List<ManagedChannel> channels = IntStream.of(1, 2, 1, 2)
-                    .mapToObj(member -> NettyChannelBuilder.forTarget(
-                                    cluster.member(member).target())
-                            .usePlaintext()
-                            .build())
+            List<StubClient> clients = Stream.of(1, 2, 1, 2)
+                    .map(cluster::member)
+                    .map(StubClient::of)
                     .toList();
             try {
-                burst(channels);
+                burst(clients);
             } finally {
-                channels.forEach(ManagedChannel::shutdownNow);
+                clients.forEach(StubClient::close);
             }
             long applied = cluster.ctlUntilDone(0, "get", "--prefix", "small/", "--keys-only")
                     .lines()
@@ -83,37 +79,34 @@ class LargeValueBurstTest {
         }
     }
 
-    private void burst(List<ManagedChannel> channels) throws InterruptedException {
+    private void burst(List<StubClient> clients) throws InterruptedException {
         byte[] bytes = new byte[1_000_000];
         new Random(1).nextBytes(bytes);
         ByteString value = ByteString.copyFrom(bytes);
         List<CompletableFuture<Void>> calls = new ArrayList<>();
         for (int i = 0; i < 2 * LARGE_IN_FLIGHT; i++) {
-            calls.add(putWhileBursting(channels.get(i % 2), "large/" + i, value));
+            calls.add(putWhileBursting(clients.get(i % 2), "large/" + i, value));
         }
         for (int i = 0; i < SMALL_WRITES; i++) {
             // The pause sets the rate of the load.
             TimeUnit.MILLISECONDS.sleep(SMALL_PAUSE_MILLIS);
-            calls.add(put(channels.get(2 + i % 2), "small/" + i, ByteString.EMPTY));
+            calls.add(put(clients.get(2 + i % 2), "small/" + i, ByteString.EMPTY));
         }
         bursting = false;
         calls.forEach(CompletableFuture::join);
     }
 
-    private CompletableFuture<Void> putWhileBursting(Channel channel, String key, ByteString value) {
+    private CompletableFuture<Void> putWhileBursting(StubClient client, String key, ByteString value) {
         return bursting
-                ? put(channel, key, value).thenComposeAsync(done -> putWhileBursting(channel, key, value))
+                ? put(client, key, value).thenComposeAsync(done -> putWhileBursting(client, key, value))
                 : CompletableFuture.completedFuture(null);
     }
 
     /** Completes after any outcome, and counts it. */
-    private CompletableFuture<Void> put(Channel channel, String key, ByteString value) {
+    private CompletableFuture<Void> put(StubClient client, String key, ByteString value) {
         CompletableFuture<Status> ended = new CompletableFuture<>();
-        PutRequest request = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(value)
-                .build();
-        KVGrpc.newStub(channel).put(request, new StreamObserver<>() {
+
+        KVGrpc.newStub(client.channel()).put(putOf(key, value).build(), new StreamObserver<>() {
             @Override
             public void onNext(PutResponse response) {}
 

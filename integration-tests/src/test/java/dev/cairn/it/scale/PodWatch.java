@@ -1,14 +1,13 @@
 package dev.cairn.it.scale;
 
+import static dev.cairn.it.kit.KvRequests.watchOf;
+
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
-import io.grpc.Channel;
-import io.grpc.Metadata;
-import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.util.Collection;
 import java.util.Set;
@@ -24,19 +23,17 @@ final class PodWatch implements StreamObserver<WatchResponse> {
     private volatile @Nullable String end;
 
     /** Returns when the watcher exists. */
-    static PodWatch open(Channel channel) {
+    static PodWatch open(StubClient client) {
         PodWatch watch = new PodWatch();
-        Metadata leader = new Metadata();
-        leader.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+
         ByteString prefix = ByteString.copyFromUtf8(KubernetesObjects.PODS);
         WatchCreateRequest.Builder pods = WatchCreateRequest.newBuilder()
                 .setKey(prefix)
                 .setRangeEnd(KeyRange.ofPrefix(prefix).end())
                 .setPrevKv(true);
-        WatchGrpc.newStub(channel)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(leader))
+        WatchGrpc.newStub(client.withHeader("hasleader", "true").channel())
                 .watch(watch)
-                .onNext(WatchRequest.newBuilder().setCreateRequest(pods).build());
+                .onNext(watchOf(pods));
         watch.created.orTimeout(1, TimeUnit.MINUTES).join();
         return watch;
     }

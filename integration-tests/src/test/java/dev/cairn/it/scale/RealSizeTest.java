@@ -4,19 +4,15 @@ import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import io.grpc.Channel;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -68,7 +64,7 @@ class RealSizeTest {
     private final Map<Status.Code, Integer> failures = new ConcurrentSkipListMap<>();
     private final Semaphore room = new Semaphore(UPDATES_IN_FLIGHT_MAX);
     private final ScheduledExecutorService load = Executors.newSingleThreadScheduledExecutor();
-    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final List<StubClient> clients = new ArrayList<>();
     private final List<Command> commands = new ArrayList<>();
     private final List<PodWatch> watches = new ArrayList<>();
     private long stepBeganNanos = System.nanoTime();
@@ -76,13 +72,14 @@ class RealSizeTest {
     @AfterEach
     void stop() {
         load.shutdownNow();
-        channels.forEach(ManagedChannel::shutdownNow);
+        clients.forEach(StubClient::close);
         commands.forEach(Command::kill);
     }
 
     @Test
     void shouldDisturbNoWatchAndNoLock() {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, List.of(QUOTA), MEMORY, ours(), ours(), ours())) {
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(QUOTA), MEMORY, ours(), ours(), ours())) {
             cluster.makeLeader(0);
             fill(connect(cluster.member(0)));
             cluster.makeLeader(0);
@@ -95,7 +92,7 @@ class RealSizeTest {
             Command waiter = start(cluster.member(2), "lock", "job", "echo", "locked");
             await().atMost(LIMIT).until(() -> lockKeys(cluster).size() == 2);
             List<String> queue = lockKeys(cluster);
-            Channel writer = connect(cluster.member(1));
+            StubClient writer = connect(cluster.member(1));
             var unused = load.scheduleAtFixedRate(
                     () -> update(writer), 0, 1_000_000 / UPDATES_PER_SECOND, TimeUnit.MICROSECONDS);
 
@@ -126,16 +123,13 @@ class RealSizeTest {
         }
     }
 
-    private void fill(Channel channel) {
+    private void fill(StubClient client) {
         // Three writers keep the members busy while the next transaction is made.
         Parallel.forEach(List.of(0, 1, 2), writer -> {
             long lease = 0;
             for (int first = writer * PUTS_PER_TXN; first < EVENTS + PODS; first += 3 * PUTS_PER_TXN) {
                 if (first < EVENTS && first / (3 * PUTS_PER_TXN) % (EVENTS_PER_LEASE / PUTS_PER_TXN) == 0) {
-                    lease = LeaseGrpc.newBlockingStub(channel)
-                            .leaseGrant(
-                                    LeaseGrantRequest.newBuilder().setTTL(3600).build())
-                            .getID();
+                    lease = client.grant(3600);
                 }
                 TxnRequest.Builder txn = TxnRequest.newBuilder();
                 for (int i = first; i < first + PUTS_PER_TXN; i++) {
@@ -143,18 +137,17 @@ class RealSizeTest {
                             .setRequestPut(
                                     i < EVENTS ? KubernetesObjects.event(i, lease) : KubernetesObjects.pod(i - EVENTS));
                 }
-                assertThat(KVGrpc.newBlockingStub(channel).txn(txn.build()).getSucceeded())
-                        .isTrue();
+                assertThat(client.txn(txn).getSucceeded()).isTrue();
             }
         });
     }
 
     /** A cluster that is slower than the load gets fewer updates. */
-    private void update(Channel channel) {
+    private void update(StubClient client) {
         if (!room.tryAcquire()) {
             return;
         }
-        KVGrpc.newStub(channel)
+        KVGrpc.newStub(client.channel())
                 .put(KubernetesObjects.pod(ThreadLocalRandom.current().nextInt(PODS)), new StreamObserver<>() {
                     @Override
                     public void onNext(PutResponse response) {
@@ -174,10 +167,10 @@ class RealSizeTest {
                 });
     }
 
-    private static int join(LocalCluster cluster) {
+    private static int join(ProcessCluster cluster) {
         int number = cluster.prepare(ours());
         ServerProcess member = cluster.member(number);
-        MEMORY.accept(member);
+
         cluster.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + member.peerUrl());
         assertThat(member.withFlags(cluster.flags(number, "existing", QUOTA)).tryStart(LIMIT))
                 .isNull();
@@ -185,17 +178,14 @@ class RealSizeTest {
         return number;
     }
 
-    private void deleteEvents(LocalCluster cluster) {
+    private void deleteEvents(ProcessCluster cluster) {
         // On a small machine the deletion may outlast the timeout of its request.
         cluster.ctlUntilDone(0, "del", "--prefix", KubernetesObjects.EVENTS);
-        long revision = KVGrpc.newBlockingStub(connect(cluster.member(0)))
-                .put(KubernetesObjects.pod(0))
-                .getHeader()
-                .getRevision();
+        long revision = connect(cluster.member(0)).put(KubernetesObjects.pod(0).toBuilder());
         operate(cluster.member(0), "compact", Long.toString(revision));
     }
 
-    private static List<String> lockKeys(LocalCluster cluster) {
+    private static List<String> lockKeys(ProcessCluster cluster) {
         return cluster.ctlUntilDone(1, "get", "--prefix", "job/", "--keys-only")
                 .lines()
                 .filter(line -> !line.isEmpty())
@@ -213,12 +203,9 @@ class RealSizeTest {
         return commands.get(commands.size() - 1);
     }
 
-    private Channel connect(ServerProcess member) {
-        channels.add(NettyChannelBuilder.forTarget(member.target())
-                .usePlaintext()
-                .maxInboundMessageSize(Integer.MAX_VALUE)
-                .build());
-        return channels.get(channels.size() - 1);
+    private StubClient connect(ServerProcess member) {
+        clients.add(StubClient.of(member).withLargeResponses().withDeadline(LIMIT));
+        return clients.get(clients.size() - 1);
     }
 
     private void done(String step) {

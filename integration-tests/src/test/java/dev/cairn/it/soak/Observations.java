@@ -14,7 +14,7 @@ import java.util.function.ToLongFunction;
 
 /** What the clients have seen, until it is checked against the history. Thread-safe. */
 final class Observations {
-    private final Queue<Consumer<History>> claims = new ConcurrentLinkedQueue<>();
+    private final Queue<Consumer<KeyVersions>> claims = new ConcurrentLinkedQueue<>();
     private final Queue<Throwable> findings = new ConcurrentLinkedQueue<>();
     private final Map<String, AtomicLong> counts = new ConcurrentHashMap<>();
     private final AtomicLong returned = new AtomicLong();
@@ -37,7 +37,7 @@ final class Observations {
     }
 
     /** Records a check to make when the history has the revisions that it needs. */
-    void claim(Consumer<History> check) {
+    void claim(Consumer<KeyVersions> check) {
         claims.add(check);
     }
 
@@ -60,8 +60,8 @@ final class Observations {
         }
     }
 
-    void checkClaims(History history) {
-        for (Consumer<History> claim = claims.poll(); claim != null; claim = claims.poll()) {
+    void checkClaims(KeyVersions history) {
+        for (Consumer<KeyVersions> claim = claims.poll(); claim != null; claim = claims.poll()) {
             claim.accept(history);
         }
     }

@@ -46,12 +46,12 @@ final class Soak implements AutoCloseable {
     private final SoakCluster members;
     private final SplittableRandom random;
     private final Observations seen = new Observations();
-    private final History history = new History();
+    private final KeyVersions history = new KeyVersions();
     private final Workloads workloads = new Workloads();
     private final List<SoakWatchers> streams = new ArrayList<>();
     private final SoakWatchers slowStream;
     private final SoakClient operator;
-    private final Repairs repairs;
+    private final MemberRepairs repairs;
     private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
 
     /** Everything up to this revision is checked. */
@@ -75,7 +75,7 @@ final class Soak implements AutoCloseable {
                 "the slow stream", members.connect(SURVIVOR).connection(), List.of("/"), seen, events -> {});
         streams.add(slowStream);
         workloads.prepare(operator);
-        repairs = new Repairs(operator);
+        repairs = new MemberRepairs(operator);
         var ignored = ticks.scheduleWithFixedDelay(
                 () -> streams.forEach(SoakWatchers::tick), 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }

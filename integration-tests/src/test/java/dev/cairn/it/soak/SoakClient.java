@@ -123,7 +123,7 @@ final class SoakClient {
     }
 
     private void claimWritten(PutRequest put, long revision) {
-        var written = new History.Version(
+        var written = new KeyVersions.Version(
                 put.getKey().toStringUtf8(), revision, put.getValue().hashCode());
         seen.claim(history -> assertThat(history.at(written.key(), revision))
                 .as("an acknowledged write")
@@ -148,7 +148,7 @@ final class SoakClient {
             request.getSuccessList().forEach(put -> claimWritten(put.getRequestPut(), revision));
         }
         seen.claim(history -> {
-            History.Version before = history.at(keys.get(0), succeeded ? revision - 1 : revision);
+            KeyVersions.Version before = history.at(keys.get(0), succeeded ? revision - 1 : revision);
             assertThat((before == null ? 0 : before.revision()) == guard)
                     .as("guard %d of %s at revision %d", guard, before, revision)
                     .isEqualTo(succeeded);
@@ -158,7 +158,7 @@ final class SoakClient {
     void delete(String prefix) {
 
         DeleteRangeResponse response = seen.ordered(
-                () -> any().delete(prefix, History.endOf(prefix)),
+                () -> any().delete(prefix, KeyVersions.endOf(prefix)),
                 deletion -> deletion.getHeader().getRevision());
         long revision = response.getHeader().getRevision();
         seen.claim(history -> {
@@ -181,10 +181,10 @@ final class SoakClient {
                 range -> range.getHeader().getRevision());
         long revision = response.getHeader().getRevision();
         long count = response.getCount();
-        List<History.Version> found =
-                response.getKvsList().stream().map(History.Version::of).toList();
+        List<KeyVersions.Version> found =
+                response.getKvsList().stream().map(KeyVersions.Version::of).toList();
         seen.claim(history -> {
-            List<History.Version> all = history.list(prefix, revision);
+            List<KeyVersions.Version> all = history.list(prefix, revision);
             assertThat(count)
                     .as("the count of %s at revision %d", prefix, revision)
                     .isEqualTo(all.size());

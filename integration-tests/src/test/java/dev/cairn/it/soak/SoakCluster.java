@@ -2,7 +2,7 @@ package dev.cairn.it.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.DeclaredCores;
 import dev.cairn.it.process.Network;
@@ -32,7 +32,7 @@ final class SoakCluster implements AutoCloseable {
     final Path backups;
 
     private final Path directory;
-    private final LocalCluster cluster;
+    private final ProcessCluster cluster;
     private final List<StubClient> clients = new ArrayList<>();
 
     SoakCluster(Network network, Path directory, DeclaredCores cores) throws IOException {
@@ -63,7 +63,7 @@ final class SoakCluster implements AutoCloseable {
         Consumer<ServerProcess> setup = member -> network.place(member.withPeerTls(peerTls)
                 .withClientTls(tlsFlags("--"))
                 .withVariables(Map.of("CAIRN_PROFILE", "", "CAIRN_JAVA_OPTS", cores.javaOption())));
-        cluster = LocalCluster.bootstrap(directory, flags, setup, Programs.ours(), Programs.ours(), Programs.ours());
+        cluster = ProcessCluster.bootstrap(directory, flags, setup, Programs.ours(), Programs.ours(), Programs.ours());
         IntStream.range(0, COUNT).forEach(this::connect);
     }
 

@@ -27,7 +27,7 @@ final class SoakWatchers {
 
     private static final class Watcher {
         final String prefix;
-        final List<History.Version> received = new ArrayList<>();
+        final List<KeyVersions.Version> received = new ArrayList<>();
         long next = 2;
 
         Watcher(String prefix) {
@@ -74,13 +74,14 @@ final class SoakWatchers {
     }
 
     /** Checks that each watcher has exactly the events after one revision and up to another. */
-    synchronized void checkComplete(History history, long after, long upTo) {
+    synchronized void checkComplete(KeyVersions history, long after, long upTo) {
         for (Watcher watcher : watchers) {
-            List<History.Version> received = watcher.received.stream()
+            List<KeyVersions.Version> received = watcher.received.stream()
                     .filter(version -> version.revision() <= upTo)
-                    .sorted(Comparator.comparingLong(History.Version::revision).thenComparing(History.Version::key))
+                    .sorted(Comparator.comparingLong(KeyVersions.Version::revision)
+                            .thenComparing(KeyVersions.Version::key))
                     .toList();
-            List<History.Version> expected = history.changes(watcher.prefix, after, upTo);
+            List<KeyVersions.Version> expected = history.changes(watcher.prefix, after, upTo);
             assertThat(received.size())
                     .as("events of %s for %s", name, watcher.prefix)
                     .isEqualTo(expected.size());
@@ -104,7 +105,7 @@ final class SoakWatchers {
             Watcher watcher = watchers.get((int) response.getWatchId() - 1);
             long least = watcher.next;
             for (Event event : response.getEventsList()) {
-                History.Version version = History.Version.of(event);
+                KeyVersions.Version version = KeyVersions.Version.of(event);
                 assertThat(version.revision())
                         .as("the order of events of %s", name)
                         .isGreaterThanOrEqualTo(least);
@@ -142,7 +143,7 @@ final class SoakWatchers {
                         .setCreateRequest(WatchCreateRequest.newBuilder()
                                 .setWatchId(i + 1L)
                                 .setKey(bytes(watcher.prefix))
-                                .setRangeEnd(bytes(History.endOf(watcher.prefix)))
+                                .setRangeEnd(bytes(KeyVersions.endOf(watcher.prefix)))
                                 .setPrevKv(watcher.prefix.equals(Workloads.HOT))
                                 .setStartRevision(watcher.next))
                         .build());

@@ -116,10 +116,10 @@ final class Workloads {
                 && client.list(client.any(), LEASED, 1).getCount() == 0;
     }
 
-    void checkRound(History history, long after, long upTo) {
+    void checkRound(KeyVersions history, long after, long upTo) {
         shortLeases.clear();
         assertThat(history.at(RENEWED, upTo)).as("the key of the renewed lease").isNotNull();
-        for (History.Version change : history.changes(LIMITED, after, upTo)) {
+        for (KeyVersions.Version change : history.changes(LIMITED, after, upTo)) {
             assertThat(history.list(LIMITED, change.revision()))
                     .as("keys under a quota")
                     .hasSizeLessThanOrEqualTo(QUOTA_KEYS);

@@ -2,15 +2,13 @@ package dev.cairn.it.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthUserGetRequest;
 import dev.cairn.testing.Seed;
 import dev.cairn.testing.tls.Authority;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.IdentityCipherSuiteFilter;
@@ -19,7 +17,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -100,20 +97,16 @@ class CommonNameDuelTest {
                 ClientAuth.NONE,
                 null,
                 false);
-        ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
-                .sslContext(tls)
-                .directExecutor()
-                .build();
-        try {
-            return AuthGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(TlsDuel.LIMIT.toSeconds(), TimeUnit.SECONDS)
+        try (StubClient client = StubClient.of(
+                server.target(),
+                builder -> builder.useTransportSecurity().sslContext(tls).directExecutor())) {
+            return client.withDeadline(TlsDuel.LIMIT)
+                    .auth()
                     .userGet(AuthUserGetRequest.newBuilder().setName(name).build())
                     .toString();
         } catch (StatusRuntimeException e) {
             boolean refused = e.getStatus().getCode() == Status.Code.UNAVAILABLE;
             return refused ? REFUSED : String.valueOf(e.getMessage());
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

@@ -3,15 +3,10 @@ package dev.cairn.it.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.testing.tls.Authority;
-import io.grpc.Grpc;
-import io.grpc.ManagedChannel;
-import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +18,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
@@ -82,15 +76,8 @@ class ReloadUnderLoadTest {
                             .toArray(String[]::new))
                     .start();
             Authority.write(staying.client("lasting"), file("client.crt"), file("client.key"));
-            ManagedChannel lasting = Grpc.newChannelBuilder(
-                            process.target(),
-                            TlsChannelCredentials.newBuilder()
-                                    .trustManager(file("ca").toFile())
-                                    .keyManager(
-                                            file("client.crt").toFile(),
-                                            file("client.key").toFile())
-                                    .build())
-                    .build();
+            StubClient lasting =
+                    StubClient.overTls(process.target(), file("ca"), file("client.crt"), file("client.key"));
             identity = Authority.context(client, List.of(current));
             List<Thread> threads = List.of(
                     new Thread(() -> puts(lasting), "lasting"), new Thread(() -> connects(process), "connecting"));
@@ -108,7 +95,7 @@ class ReloadUnderLoadTest {
                 for (Thread thread : threads) {
                     thread.join(LIMIT.toMillis());
                 }
-                lasting.shutdownNow();
+                lasting.close();
             }
             assertThat(failures).isEmpty();
             assertThat(connections.get()).isGreaterThan(ROUNDS * 10);
@@ -156,16 +143,10 @@ class ReloadUnderLoadTest {
                 .until(() -> connections.get() >= wanted || !failures.isEmpty());
     }
 
-    private void puts(ManagedChannel channel) {
-        PutRequest put = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("steady"))
-                .setValue(ByteString.copyFromUtf8("v"))
-                .build();
+    private void puts(StubClient client) {
         while (!done) {
             try {
-                KVGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS)
-                        .put(put);
+                client.put("steady", "v");
                 steady.incrementAndGet();
             } catch (RuntimeException e) {
                 failures.add("lasting connection: " + e);

@@ -3,6 +3,7 @@ package dev.cairn.it.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.ServerPair;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -30,10 +31,9 @@ class AutoCompactionTest {
     @Test
     void shouldKeepTheLastFiveSeconds() {
         String flag = "--auto-compaction-retention=" + RETENTION.toSeconds() + "s";
-        try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"), flag);
-                ServerProcess real = ServerProcess.start(Programs.real("etcd"), directory.resolve("real"), flag);
-                StubClient one = StubClient.of(ours);
-                StubClient two = StubClient.of(real)) {
+        try (ServerPair servers = ServerPair.start(Programs.ours(), directory, flag);
+                StubClient one = StubClient.of(servers.ours());
+                StubClient two = StubClient.of(servers.real())) {
             List<StubClient> clients = List.of(one, two);
             for (StubClient client : clients) {
                 for (int i = 2; i <= REVISION_BEFORE; i++) {

@@ -3,9 +3,9 @@ package dev.cairn.it.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.ServerPair;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
-import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.HashKVResponse;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -48,10 +48,9 @@ class HashKvTest {
     @ParameterizedTest
     @MethodSource("seeds")
     void shouldEqualEtcd(long seed) {
-        try (ServerProcess ours = ServerProcess.start(Programs.ours(), directory.resolve("ours"));
-                ServerProcess real = ServerProcess.start(Programs.real("etcd"), directory.resolve("real"));
-                StubClient one = StubClient.of(ours);
-                StubClient two = StubClient.of(real)) {
+        try (ServerPair servers = ServerPair.start(Programs.ours(), directory);
+                StubClient one = StubClient.of(servers.ours());
+                StubClient two = StubClient.of(servers.real())) {
             Random random = new Random(seed);
             long current = 1;
             long compacted = 0;

@@ -9,7 +9,6 @@ import com.google.protobuf.MessageLite;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -164,11 +163,7 @@ class PeerPortTest {
             for (int i = 1; i <= 7; i++) {
                 client.put("key" + i % 3, "value" + i);
             }
-            client.leases()
-                    .leaseGrant(LeaseGrantRequest.newBuilder()
-                            .setID(LEASE_ID)
-                            .setTTL(5000)
-                            .build());
+            client.grant(LEASE_ID, 5000);
             client.put("leased", "value", LEASE_ID);
             client.compact(6);
         }

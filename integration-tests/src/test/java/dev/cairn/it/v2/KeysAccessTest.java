@@ -3,7 +3,7 @@ package dev.cairn.it.v2;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
@@ -28,7 +28,7 @@ class KeysAccessTest {
 
     @Test
     void shouldServeUsersWhatTheyMayReadAndWrite() throws Exception {
-        try (LocalCluster cluster = LocalCluster.bootstrap(directory, ours())) {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             String url = cluster.member(0).clientUrl();
             V2Client client = new V2Client(url);
             cluster.ctlUntilDone(0, "put", "ready", "1");

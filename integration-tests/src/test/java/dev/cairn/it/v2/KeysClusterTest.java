@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.cairn.it.kit.LocalCluster;
+import dev.cairn.it.kit.ProcessCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class KeysClusterTest {
     private static final int ROUNDS = 40;
 
     /** Shared by the tests that leave all members running. They use different keys. */
-    private static LocalCluster cluster;
+    private static ProcessCluster cluster;
 
     @BeforeAll
     static void start(@TempDir Path directory) {
@@ -44,11 +44,11 @@ class KeysClusterTest {
         cluster.close();
     }
 
-    private static LocalCluster three(Path directory) {
-        return LocalCluster.bootstrap(directory, ours(), ours(), ours());
+    private static ProcessCluster three(Path directory) {
+        return ProcessCluster.bootstrap(directory, ours(), ours(), ours());
     }
 
-    private static V2Client client(LocalCluster cluster, int member) {
+    private static V2Client client(ProcessCluster cluster, int member) {
         return new V2Client(cluster.member(member).clientUrl());
     }
 
@@ -180,7 +180,7 @@ class KeysClusterTest {
 
     @Test
     void shouldCompleteAWaitAfterTheLeaderIsKilled(@TempDir Path directory) throws Exception {
-        try (LocalCluster own = three(directory)) {
+        try (ProcessCluster own = three(directory)) {
             own.ctlUntilDone(0, "put", "ready", "1");
             int leader = own.awaitLeader();
             int waiting = (leader + 1) % 3;

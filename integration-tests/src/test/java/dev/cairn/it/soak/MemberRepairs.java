@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Follows the IDs of the members, which change with each repair. Confined to the test's thread. */
-final class Repairs {
+final class MemberRepairs {
     /** The server's pauses before a member's first, second and later repairs. It allows no more in a day. */
     private static final List<Integer> PAUSE_SECONDS = List.of(0, 10, 30, 90, 270);
 
@@ -17,7 +17,7 @@ final class Repairs {
     private final int[] counts = new int[SoakCluster.COUNT];
     private final long[] lastNanos = new long[SoakCluster.COUNT];
 
-    Repairs(SoakClient operator) {
+    MemberRepairs(SoakClient operator) {
         this.operator = operator;
         Arrays.setAll(ids, member -> operator.at(member).status().getHeader().getMemberId());
         Arrays.fill(lastNanos, System.nanoTime());

@@ -1,4 +1,4 @@
-package dev.cairn.it.crash;
+package dev.cairn.it.kit;
 
 import dev.cairn.proto.mvccpb.Event;
 import dev.cairn.proto.mvccpb.KeyValue;
@@ -19,24 +19,24 @@ import java.util.concurrent.TimeUnit;
  *
  * <ul>
  *   <li>every acknowledged write is in the history, at the acknowledged revision and with all its effects;
- *   <li>every effect in the history belongs to a write that was acknowledged, or whose response was lost in the crash;
+ *   <li>every effect in the history belongs to a write that was acknowledged, or whose response was lost;
  *   <li>each write is present completely or not at all, and only once.
  * </ul>
  */
-final class Ledger {
+public final class WriteLedger {
     /** A change of one key. */
-    record Effect(String key, String change) {
-        static Effect put(String key, String value) {
+    public record Effect(String key, String change) {
+        public static Effect put(String key, String value) {
             return new Effect(key, "put " + value);
         }
 
-        static Effect delete(String key) {
+        public static Effect delete(String key) {
             return new Effect(key, "delete");
         }
     }
 
     /** A request with all its changes, which have the same revision. */
-    static final class Write {
+    public static final class Write {
         private final List<Effect> effects;
         private long acknowledgedRevision;
         private boolean refused;
@@ -50,25 +50,25 @@ final class Ledger {
     private int acknowledgedCount;
 
     /** Records a write before it is sent. */
-    synchronized Write send(List<Effect> effects) {
+    public synchronized Write send(List<Effect> effects) {
         Write write = new Write(effects);
         writes.add(write);
         return write;
     }
 
-    synchronized void acknowledge(Write write, long revision) {
+    public synchronized void acknowledge(Write write, long revision) {
         write.acknowledgedRevision = revision;
         acknowledgedCount++;
         notifyAll();
     }
 
     /** Records that the server rejected the write; it must not appear in the history. */
-    synchronized void refuse(Write write) {
+    public synchronized void refuse(Write write) {
         write.refused = true;
     }
 
     /** Adds the writes of another ledger as if none had been answered. */
-    synchronized void addUnanswered(Ledger other) {
+    public synchronized void addUnanswered(WriteLedger other) {
         synchronized (other) {
             for (Write write : other.writes) {
                 writes.add(new Write(write.effects));
@@ -76,12 +76,19 @@ final class Ledger {
         }
     }
 
-    synchronized int acknowledged() {
+    public synchronized int acknowledged() {
         return acknowledgedCount;
     }
 
-    /** Checks the complete history of a store. */
-    synchronized void verify(List<Event> history) {
+    /** Checks that the history is consistent in itself, and that it has exactly the writes of this ledger. */
+    public void check(StoreHistory history) {
+        history.check();
+        verify(history.events());
+        verifyNothingInvented(history);
+    }
+
+    /** Checks the complete history of the keys that were written. */
+    public synchronized void verify(List<Event> history) {
         Map<Effect, Write> asked = new HashMap<>();
         for (Write write : writes) {
             for (Effect effect : write.effects) {
@@ -133,7 +140,7 @@ final class Ledger {
     }
 
     /** Waits until this many writes have been acknowledged; returns false on a timeout. */
-    synchronized boolean awaitAcknowledged(int count, long limitMillis) throws InterruptedException {
+    public synchronized boolean awaitAcknowledged(int count, long limitMillis) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(limitMillis);
         while (acknowledgedCount < count) {
             long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
@@ -149,7 +156,7 @@ final class Ledger {
      * Checks only that all data was written: every change was requested, has the acknowledged revision, and has the
      * correct version of its key.
      */
-    synchronized void verifyNothingInvented(History history) {
+    public synchronized void verifyNothingInvented(StoreHistory history) {
         Map<Effect, Write> asked = new HashMap<>();
         for (Write write : writes) {
             write.effects.forEach(effect -> asked.put(effect, write));

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The TLS settings of connections between members, as the setup of a {@link LocalCluster}. */
-public enum PeerTls implements Consumer<ServerProcess> {
+/** The TLS settings of connections between members, as the setup of a {@link ProcessCluster}. */
+public enum PeerTlsMode implements Consumer<ServerProcess> {
     NONE,
     /** Each member creates its own certificate, and none are verified. */
     AUTO,

@@ -1,4 +1,4 @@
-package dev.cairn.it.oracle;
+package dev.cairn.it.kit;
 
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 
 /** The server under test and a real etcd, both new and with the same flags. Confined to the test's thread. */
-record ServerPair(ServerProcess ours, ServerProcess real) implements AutoCloseable {
+public record ServerPair(ServerProcess ours, ServerProcess real) implements AutoCloseable {
     /** Starts both at the same time, since etcd mostly waits for its election. */
-    static ServerPair start(Path program, Path directory, String... flags) {
+    public static ServerPair start(Path program, Path directory, String... flags) {
         ServerPair pair = new ServerPair(
                 ServerProcess.prepare(program, directory.resolve("ours"), flags),
                 ServerProcess.prepare(Programs.real("etcd"), directory.resolve("real"), flags));
@@ -27,7 +27,7 @@ record ServerPair(ServerProcess ours, ServerProcess real) implements AutoCloseab
     }
 
     /** The ends of both logs, because etcd may be the server that has failed. */
-    String logTails() {
+    public String logTails() {
         return ours.logTail() + "\n" + real.logTail();
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Revisions give the order of all calls, so linearizability needs no search. It holds if each response agrees with
  * this history at its revision, and no call has a lower revision than one that had returned before it began.
  */
-final class History {
+final class KeyVersions {
     /**
      * A version of a key.
      *

@@ -29,7 +29,7 @@ import org.awaitility.core.ConditionFactory;
  * The members of one cluster, each a process on this machine. They are numbered from 0 and named {@code m0}, {@code m1}
  * and so on. Each may run another program. Confined to the test's thread.
  */
-public final class LocalCluster implements AutoCloseable {
+public final class ProcessCluster implements AutoCloseable {
     /** Allows for slow machines that run several builds at the same time. */
     public static final Duration LIMIT = Duration.ofSeconds(60);
     /** The time for which members must have been connected before the strict check permits the next change. */
@@ -40,43 +40,43 @@ public final class LocalCluster implements AutoCloseable {
     private final List<ServerProcess> members = new ArrayList<>();
     private final Map<Integer, StubClient> clients = new HashMap<>();
 
-    private LocalCluster(Path directory, Consumer<ServerProcess> setup) {
+    private ProcessCluster(Path directory, Consumer<ServerProcess> setup) {
         this.directory = directory;
         this.setup = setup;
     }
 
     /** Starts a member of each of these programs; returns when all are ready. */
-    public static LocalCluster bootstrap(Path directory, Path... servers) {
+    public static ProcessCluster bootstrap(Path directory, Path... servers) {
         return bootstrap(directory, List.of(), servers);
     }
 
     /** Like {@link #bootstrap(Path, Path...)}, with additional flags for these members. */
-    public static LocalCluster bootstrap(Path directory, List<String> flags, Path... servers) {
+    public static ProcessCluster bootstrap(Path directory, List<String> flags, Path... servers) {
         return unstarted(directory, flags, servers).startAll();
     }
 
     /**
      * Like {@link #bootstrap(Path, List, Path...)}, with further settings for each process, also for those that are
-     * prepared later: for example {@code ServerProcess::withFailPoints} or {@link PeerTls#FILES}.
+     * prepared later: for example {@code ServerProcess::withFailPoints} or {@link PeerTlsMode#FILES}.
      */
-    public static LocalCluster bootstrap(
+    public static ProcessCluster bootstrap(
             Path directory, List<String> flags, Consumer<ServerProcess> setup, Path... servers) {
         return unstarted(directory, flags, setup, servers).startAll();
     }
 
     /** A cluster without members, for a test that {@linkplain #prepare prepares} and configures each one itself. */
-    public static LocalCluster empty(Path directory) {
+    public static ProcessCluster empty(Path directory) {
         return unstarted(directory, List.of());
     }
 
     /** A cluster whose members have their ports and flags, but do not run yet. */
-    public static LocalCluster unstarted(Path directory, List<String> flags, Path... servers) {
+    public static ProcessCluster unstarted(Path directory, List<String> flags, Path... servers) {
         return unstarted(directory, flags, member -> {}, servers);
     }
 
-    public static LocalCluster unstarted(
+    public static ProcessCluster unstarted(
             Path directory, List<String> flags, Consumer<ServerProcess> setup, Path... servers) {
-        LocalCluster cluster = new LocalCluster(directory, setup);
+        ProcessCluster cluster = new ProcessCluster(directory, setup);
         List.of(servers).forEach(cluster::prepare);
         for (int i = 0; i < servers.length; i++) {
             cluster.member(i).withFlags(cluster.flags(i, "new", flags.toArray(String[]::new)));
@@ -85,13 +85,13 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /** Starts a cluster from a snapshot, which this {@code etcdutl} restores for each member. */
-    public static LocalCluster restore(
+    public static ProcessCluster restore(
             Path directory,
             List<String> flags,
             Path snapshot,
             Function<String[], Command.Result> tool,
             Path... servers) {
-        LocalCluster cluster = unstarted(directory, flags, servers);
+        ProcessCluster cluster = unstarted(directory, flags, servers);
         for (int i = 0; i < servers.length; i++) {
             ServerProcess member = cluster.member(i);
             String[] arguments = {
@@ -108,7 +108,7 @@ public final class LocalCluster implements AutoCloseable {
         return cluster.startAll();
     }
 
-    private LocalCluster startAll() {
+    private ProcessCluster startAll() {
         try {
             Parallel.forEach(members, ServerProcess::start);
         } catch (RuntimeException | AssertionError e) {
