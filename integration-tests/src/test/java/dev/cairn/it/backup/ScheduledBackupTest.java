@@ -12,10 +12,6 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.storage.snapshot.RevisionBump;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -96,12 +92,7 @@ class ScheduledBackupTest {
             revision = revision(server);
             hash = hashAt(server, revision);
             full = new Backups(backups).awaitFull(revision, server);
-            HttpResponse<String> metrics = HttpClient.newHttpClient()
-                    .send(
-                            HttpRequest.newBuilder(URI.create(server.clientUrl() + "/metrics"))
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofString());
-            assertThat(metrics.body())
+            assertThat(server.page("/metrics"))
                     .contains("cairn_backup_failing{kind=\"full\"} 0", "cairn_backup_last_success_timestamp_seconds 1")
                     .containsPattern("cairn_backup_taken_total [1-9]");
             assertThat(server.log()).contains("took full backup");

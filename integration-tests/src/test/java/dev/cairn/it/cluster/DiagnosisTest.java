@@ -24,7 +24,6 @@ import dev.cairn.proto.cairnpb.Sample;
 import dev.cairn.proto.cairnpb.TimelineRequest;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
@@ -115,8 +114,7 @@ class DiagnosisTest {
     void afterFinding(ProcessCluster cluster) {}
 
     private static <R> R ask(ProcessCluster cluster, int member, Function<AdminGrpc.AdminBlockingStub, R> call) {
-        return call.apply(
-                AdminGrpc.newBlockingStub(cluster.client(member).channel()).withDeadlineAfter(LIMIT));
+        return call.apply(cluster.client(member).stub(AdminGrpc::newBlockingStub));
     }
 
     /** The newest first. */
@@ -416,7 +414,8 @@ class DiagnosisTest {
                     .contains("The audit of m0 is failing", "#failing-audit"));
             afterFinding(cluster);
 
-            var ignored = MaintenanceGrpc.newBlockingStub(cluster.client(1).channel())
+            var ignored = cluster.client(1)
+                    .maintenance()
                     .alarm(AlarmRequest.newBuilder()
                             .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                             .setAlarm(AlarmType.CORRUPT)

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.proto.etcdserverpb.HashRequest;
-import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.testing.Ports;
 import java.nio.file.Path;
 import java.util.List;
@@ -66,7 +65,8 @@ class DifferentSettingsTest {
     }
 
     private static int hash(ProcessCluster cluster, int member) {
-        return MaintenanceGrpc.newBlockingStub(cluster.client(member).channel())
+        return cluster.client(member)
+                .maintenance()
                 .hash(HashRequest.getDefaultInstance())
                 .getHash();
     }

@@ -47,7 +47,7 @@ class ForgottenReplicaTest {
     @MostlyWaits
     void shouldStopWhenAnEtcdLeaderIsBehindIt() throws IOException {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real())) {
-            ServerProcess replica = cluster.member(ReplicaTest.addReplica(cluster, "--replica"));
+            ServerProcess replica = cluster.member(cluster.addLearner(ours(), "--replica"));
             copyVoter(cluster);
             cluster.start(0);
             write(cluster, 20, "abandoned");
@@ -65,7 +65,7 @@ class ForgottenReplicaTest {
     @MostlyWaits
     void shouldStopWhenAnEtcdLeaderHasOvertakenItInTheSameTerm() throws IOException {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real())) {
-            ServerProcess replica = cluster.member(ReplicaTest.addReplica(cluster, "--replica"));
+            ServerProcess replica = cluster.member(cluster.addLearner(ours(), "--replica"));
             copyVoter(cluster);
             cluster.start(0);
             write(cluster, 5, "abandoned");
@@ -84,7 +84,7 @@ class ForgottenReplicaTest {
     @MostlyWaits
     void shouldNotStopARestoredVoter() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
-            ReplicaTest.addReplica(cluster, "--replica");
+            cluster.addLearner(ours(), "--replica");
             ServerProcess voter = cluster.member(0);
             write(cluster, 1, "saved");
             String file = directory.resolve("saved.db").toString();

@@ -114,14 +114,7 @@ class LostDirectoryTest {
     @Tag("faults")
     void shouldRefuseTheEmptiedInitialMemberOfAClusterThatHasGrown() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
-            int second = cluster.prepare(ours());
-            cluster.changeUntilDone(
-                    "member",
-                    "add",
-                    "m1",
-                    "--peer-urls=" + cluster.member(second).peerUrl());
-            cluster.member(second).withFlags(cluster.flags(second, "existing"));
-            cluster.start(second);
+            int second = cluster.addVoter(ours());
             String first = cluster.id(0);
 
             cluster.member(0).kill();

@@ -35,7 +35,7 @@ class MembershipChangeTest {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             cluster.ctlUntilDone(0, "put", "alone", "v");
             for (int i = 1; i < 3; i++) {
-                join(cluster, cluster.prepare(ours()));
+                cluster.addVoter(ours());
                 assertThat(cluster.values(i, "alone")).containsExactly("v");
                 if (i == 1) {
                     // One of two is no quorum: nobody can be asked, and none is lost.

@@ -277,15 +277,7 @@ class MixedGroupTest {
 
     /** A fourth member joins as a learner, is promoted, leads and is removed. */
     private static void checkMembershipChange(ProcessCluster cluster, Path server) {
-        int joiner = cluster.prepare(server);
-        cluster.changeUntilDone(
-                "member",
-                "add",
-                "m" + joiner,
-                "--learner",
-                "--peer-urls=" + cluster.member(joiner).peerUrl());
-        cluster.member(joiner).withFlags(cluster.flags(joiner, "existing", FLAGS.toArray(String[]::new)));
-        cluster.start(joiner);
+        int joiner = cluster.addLearner(server, FLAGS.toArray(String[]::new));
         assertThatThrownBy(() -> cluster.client(joiner).values("l0m0", ""))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessageContaining("rpc not supported for learner");

@@ -11,13 +11,11 @@ import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
+import dev.cairn.it.process.Http;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -191,15 +189,9 @@ class PrefixQuotaTest {
             ServerProcess member = cluster.member(0);
             utl(member, "quota set /_cairn/v2/keys/team/ --max-bytes=1").success();
 
-            HttpResponse<String> refused = HttpClient.newHttpClient()
-                    .send(
-                            HttpRequest.newBuilder(URI.create(member.clientUrl() + "/v2/keys/team/a?value=1&ttl=600"))
-                                    .PUT(HttpRequest.BodyPublishers.noBody())
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofString());
+            String refused = Http.request(member, "PUT", member.clientUrl() + "/v2/keys/team/a?value=1&ttl=600", "");
 
-            assertThat(refused.statusCode()).isEqualTo(403);
-            assertThat(refused.body()).contains("\"errorCode\":111", "the limit is 1 bytes");
+            assertThat(refused).startsWith("403 ").contains("\"errorCode\":111", "the limit is 1 bytes");
             member.await(
                     "the revocation",
                     LIMIT,
@@ -299,10 +291,7 @@ class PrefixQuotaTest {
             Etcdutl.ours("export", "--data-dir=" + first.dataDirectory()).success();
             first.withProgram(real()).start();
 
-            int late = cluster.prepare(real());
-            cluster.changeUntilDone(
-                    "member", "add", "m1", "--peer-urls=" + cluster.member(late).peerUrl());
-            cluster.member(late).withFlags(cluster.flags(late, "existing")).start();
+            int late = cluster.addVoter(real());
 
             assertThat(cluster.values(late, "/team/")).containsExactly("1");
         }

@@ -170,7 +170,7 @@ class RecoverTest {
     @MostlyWaits
     void shouldTurnAStandbyIntoACluster() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
-            int standby = ReplicaTest.addReplica(cluster, "--replica");
+            int standby = cluster.addLearner(ours(), "--replica");
             Etcdutl.ours(
                             "quota",
                             "set",

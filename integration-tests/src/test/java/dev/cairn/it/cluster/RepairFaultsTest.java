@@ -174,11 +174,8 @@ class RepairFaultsTest {
     void shouldReplaceAReplicaByAReplica() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(FLAG, EMPTY_FLAG), ours())) {
             cluster.client(0).put("marked", Repairs.VALUE);
-            int number = cluster.prepare(ours());
+            int number = cluster.addLearner(ours(), FLAG, EMPTY_FLAG, "--replica");
             ServerProcess replica = cluster.member(number);
-            cluster.changeUntilDone("member", "add", "m1", "--learner", "--peer-urls=" + replica.peerUrl());
-            replica.withFlags(cluster.flags(number, "existing", FLAG, EMPTY_FLAG, "--replica"))
-                    .start();
             assertThat(replica.log()).as("an added member").doesNotContain("repair: ");
             String oldId = cluster.id(number);
 

@@ -26,21 +26,11 @@ class ReplicaTest {
     @TempDir
     Path directory;
 
-    /** Adds a replica through the first member and starts it; returns its number. */
-    static int addReplica(ProcessCluster cluster, String... flags) {
-        int replica = cluster.prepare(ours());
-        ServerProcess process = cluster.member(replica);
-        cluster.changeUntilDone("member", "add", "m" + replica, "--learner", "--peer-urls=" + process.peerUrl());
-        process.withFlags(cluster.flags(replica, "existing", flags));
-        cluster.start(replica);
-        return replica;
-    }
-
     @Test
     @MostlyWaits
     void shouldServeBesideEtcd() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real(), real(), real())) {
-            int replica = addReplica(cluster, "--replica");
+            int replica = cluster.addLearner(ours(), "--replica");
             assertServes(cluster, replica);
 
             // The step back: the cluster is as it was.
@@ -59,7 +49,7 @@ class ReplicaTest {
     @MostlyWaits
     void shouldServeBesideCairn() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
-            assertServes(cluster, addReplica(cluster, "--replica"));
+            assertServes(cluster, cluster.addLearner(ours(), "--replica"));
         }
     }
 
@@ -67,7 +57,7 @@ class ReplicaTest {
     @MostlyWaits
     void shouldNotBeReadyWithoutTheLeaderAndVoteOnlyWhenPromoted() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
-            int number = addReplica(cluster, "--replica", "--replica-max-lag=2s");
+            int number = cluster.addLearner(ours(), "--replica", "--replica-max-lag=2s");
             ServerProcess replica = cluster.member(number);
             awaitPage(replica, "/readyz?verbose", "200 ", "[+]non_learner ok", "[+]replica_lag ok");
             assertThat(replica.page("/metrics")).contains("\ncairn_replica 1\n", "\ncairn_replica_lag_seconds ");
@@ -108,8 +98,8 @@ class ReplicaTest {
     void shouldStopAndLeaveEtcdAloneIfItsQuotaIsTooSmall() throws IOException {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real())) {
             Path password = Files.writeString(directory.resolve("password"), "secret");
-            int number = addReplica(
-                    cluster, "--replica", "--quota-backend-bytes=1000000", "--initial-root-password-file=" + password);
+            int number = cluster.addLearner(
+                    ours(), "--replica", "--quota-backend-bytes=1000000", "--initial-root-password-file=" + password);
             assertThat(cluster.ctl(0, "auth", "status").out()).contains("Status: false");
             assertThat(cluster.member(number).log()).contains("a replica does not create root");
 
@@ -166,10 +156,8 @@ class ReplicaTest {
     /** Adds an etcd learner, stops it and changes a value in its database; returns its number. */
     private static int addDamagedLearner(ProcessCluster cluster) throws Exception {
         cluster.client(0).putMany("before-", 50);
-        int number = cluster.prepare(real());
+        int number = cluster.addLearner(real());
         ServerProcess learner = cluster.member(number);
-        cluster.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + learner.peerUrl());
-        learner.withFlags(cluster.flags(number, "existing")).start();
         long revision = cluster.client(0).revision();
         // etcd serves before it has caught up.
         learner.await("the keys", LIMIT, () -> cluster.client(number).revision() >= revision);

@@ -40,7 +40,7 @@ class SupersededTest {
     @MostlyWaits
     void shouldKeepAVoterDownWhoseStandbyWasRecovered() throws IOException {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
-            int standby = ReplicaTest.addReplica(cluster, "--replica");
+            int standby = cluster.addLearner(ours(), "--replica");
             // Commits the members. In its first 100 ms, a member has them only in its log.
             cluster.ctl(standby, "defrag").success();
             cluster.member(standby).kill();

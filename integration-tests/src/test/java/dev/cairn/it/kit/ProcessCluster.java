@@ -151,6 +151,24 @@ public final class ProcessCluster implements AutoCloseable {
         Parallel.forEach(IntStream.of(which).mapToObj(members::get).toList(), ServerProcess::start);
     }
 
+    /** Adds a voter through the first member, and starts it; returns its number. */
+    public int addVoter(Path server, String... flags) {
+        return add(server, false, flags);
+    }
+
+    /** Adds a learner through the first member, and starts it; returns its number. */
+    public int addLearner(Path server, String... flags) {
+        return add(server, true, flags);
+    }
+
+    private int add(Path server, boolean learner, String... more) {
+        int number = prepare(server);
+        String url = member(number).peerUrl();
+        changeUntilDone("member", "add", "m" + number, "--learner=" + learner, "--peer-urls=" + url);
+        member(number).withFlags(flags(number, "existing", more)).start();
+        return number;
+    }
+
     /** Stops a member in an orderly way, and starts another program with its data, ports and flags. */
     public void restartAs(int member, Path server) {
         assertThat(member(member).terminate(LIMIT))

@@ -61,6 +61,11 @@ public record StoreHistory(List<KeyValue> present, List<Event> events, boolean c
                     seen = event.getKv().getModRevision();
                 }
             }
+        } catch (StatusRuntimeException e) {
+            if (!e.getStatus().isOk()) {
+                throw e;
+            }
+            return false;
         }
         return true;
     }
