@@ -16,8 +16,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * One server without flags for all tests of a class, which saves a start of a JVM for each. It starts at its first use.
- * After each test, its leases and keys are deleted; after the last one, it is checked for leaks. Confined to one thread,
- * so it does not suit tests with {@code @MostlyWaits}.
+ * After each test, its leases and keys are deleted; after the last one, it is checked for leaks. Confined to one
+ * thread, so it does not suit tests with {@code @MostlyWaits}.
  *
  * <p>A test needs a server of its own if it stops the server, enables authentication, or depends on absolute revisions
  * or metrics.
