@@ -116,7 +116,7 @@ final class Site implements AutoCloseable {
         return cluster;
     }
 
-    /** Prepares the next member of the group. Its host has the label {@code m0}, {@code m1} and so on. */
+    /** Prepares the next member of the cluster. Its host has the label {@code m0}, {@code m1} and so on. */
     ServerProcess prepare(Path program) {
         int number = cluster.prepare(program);
         addRecords(server -> server.host(fullName("m" + number), "127.0.0.1"));
