@@ -1,20 +1,17 @@
 package dev.cairn.it.backup;
 
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.cluster.QuickElection;
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.storage.snapshot.RevisionBump;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +38,7 @@ class ScheduledBackupTest {
     Path directory;
 
     private static String ctl(ServerProcess server, String... arguments) {
-        return Command.run(Command.etcdctl(server, arguments), LIMIT).success();
+        return server.ctl(arguments).success();
     }
 
     private static long revision(ServerProcess server) {
@@ -95,12 +92,7 @@ class ScheduledBackupTest {
             revision = revision(server);
             hash = hashAt(server, revision);
             full = new Backups(backups).awaitFull(revision, server);
-            HttpResponse<String> metrics = HttpClient.newHttpClient()
-                    .send(
-                            HttpRequest.newBuilder(URI.create(server.clientUrl() + "/metrics"))
-                                    .build(),
-                            HttpResponse.BodyHandlers.ofString());
-            assertThat(metrics.body())
+            assertThat(server.page("/metrics"))
                     .contains("cairn_backup_failing{kind=\"full\"} 0", "cairn_backup_last_success_timestamp_seconds 1")
                     .containsPattern("cairn_backup_taken_total [1-9]");
             assertThat(server.log()).contains("took full backup");
@@ -199,8 +191,7 @@ class ScheduledBackupTest {
             assertThat(keys(ctl(restored, "get", "key", "--prefix", "-w", "fields")))
                     .isEqualTo(keys(seen.get(1)));
             assertThat(revision(restored)).isGreaterThan(RevisionBump.MARGIN);
-            assertThat(Command.run(Command.etcdctl(restored, "get", "key", "--rev=" + revisions.get(1)), LIMIT)
-                            .err())
+            assertThat(restored.ctl("get", "key", "--rev=" + revisions.get(1)).err())
                     .contains("has been compacted");
         }
     }
@@ -245,16 +236,16 @@ class ScheduledBackupTest {
     @Test
     void shouldTakeBackupsWhileEtcdLeads() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
-        try (Group group = Group.bootstrap(directory, List.of(), Group.real(), Group.real(), Group.real())) {
-            group.makeLeader(0);
-            group.member(2).terminate(LIMIT);
-            group.member(2)
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, real(), real(), real())) {
+            cluster.makeLeader(0);
+            cluster.member(2).terminate(LIMIT);
+            cluster.member(2)
                     .withProgram(Programs.ours())
-                    .withFlags(group.flags(2, "existing", "--backup-dir=" + backups, "--backup-archive"))
+                    .withFlags(cluster.flags(2, "existing", "--backup-dir=" + backups, "--backup-archive"))
                     .start();
-            group.ctlUntilDone(0, "put", "key", "value");
-            new Backups(backups).awaitReached(new Target.AtRevision(2), group.member(2));
-            assertThat(group.awaitLeader()).isNotEqualTo(2);
+            cluster.ctlUntilDone(0, "put", "key", "value");
+            new Backups(backups).awaitReached(new Target.AtRevision(2), cluster.member(2));
+            assertThat(cluster.awaitLeader()).isNotEqualTo(2);
         }
     }
 

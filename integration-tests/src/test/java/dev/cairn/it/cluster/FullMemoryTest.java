@@ -1,5 +1,10 @@
 package dev.cairn.it.cluster;
 
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.rangeOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.testing.history.Messages.bytes;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,23 +12,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
-import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
-import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.HashKVRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -45,7 +44,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
@@ -76,8 +74,7 @@ class FullMemoryTest {
     Path directory;
 
     private ServerProcess started(String options, String... flags) {
-        ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory, flags).withVariables(Map.of("CAIRN_JAVA_OPTS", options));
+        ServerProcess server = ServerProcess.prepare(ours(), directory, flags).withJavaOptions(options);
         server.start();
         return server;
     }
@@ -124,10 +121,7 @@ class FullMemoryTest {
 
         void get(String key, boolean serializable) throws IOException {
             begin("/etcdserverpb.KV/Range");
-            MessageLite request = RangeRequest.newBuilder()
-                    .setKey(bytes(key))
-                    .setSerializable(serializable)
-                    .build();
+            MessageLite request = rangeOf(key).setSerializable(serializable).build();
             int size = request.getSerializedSize();
             byte[] message = ByteBuffer.allocate(5 + size)
                     .put((byte) 0)
@@ -193,19 +187,19 @@ class FullMemoryTest {
         return received.toString(US_ASCII);
     }
 
-    private static void assertServes(ServerProcess server, Client client) {
+    private static void assertServes(ServerProcess server, StubClient client) {
         assertThat(server.log()).doesNotContain("OutOfMemoryError");
-        client.put("after", "v", 0);
+        client.put("after", "v");
     }
 
     @Test
     void shouldOutlastClientsThatDoNotOpenTheirWindows() throws IOException {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server);
+                StubClient client = StubClient.retrying(server);
                 ClosedWindow resetting = new ClosedWindow(server);
                 ClosedWindow small = new ClosedWindow(server);
                 ClosedWindow large = new ClosedWindow(server)) {
-            client.put("large", "v".repeat(1 << 20), 0);
+            client.put("large", "v".repeat(1 << 20));
             for (int round = 0; round < 100; round++) {
                 for (int i = 0; i < 500; i++) {
                     resetting.get("missing", true);
@@ -232,14 +226,11 @@ class FullMemoryTest {
     @Test
     void shouldServeBurstsThatExceedTheHeap() throws Exception {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
-            client.put("k", "v".repeat(1_000_000), 0);
+                StubClient client = StubClient.retrying(server)) {
+            client.put("k", "v".repeat(1_000_000));
             var kv = KVGrpc.newFutureStub(client.channel());
-            var get = RangeRequest.newBuilder().setKey(bytes("k")).build();
-            var put = PutRequest.newBuilder()
-                    .setKey(bytes("p"))
-                    .setValue(ByteString.copyFrom(new byte[300_000]))
-                    .build();
+            var get = rangeOf("k").build();
+            var put = putOf("p", ByteString.copyFrom(new byte[300_000])).build();
             HttpClient http =
                     HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
             // A long request with a long response.
@@ -270,7 +261,7 @@ class FullMemoryTest {
                 .getBytes(US_ASCII);
         List<Socket> sockets = new ArrayList<>();
         try (ServerProcess server = started(HEAP + " -XX:MaxDirectMemorySize=32m");
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             client.put("k", ByteString.copyFrom(new byte[24_000]));
             for (int i = 0; i < 10; i++) {
                 sockets.add(new Socket("127.0.0.1", server.clientPort()));
@@ -297,19 +288,12 @@ class FullMemoryTest {
     @Test
     void shouldOutlastManyGrantsAndRefuseNamesThatEtcdCannotStore() {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
-            AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(client.channel());
-            auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+                StubClient client = StubClient.retrying(server)) {
+            client.addRole("r");
             for (int i = 0; i < 150; i++) {
-                auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                        .setName("r")
-                        .setPerm(Permission.newBuilder().setKey(bytes(i + "k".repeat(5000))))
-                        .build());
+                client.permit("r", Permission.newBuilder().setKey(bytes(i + "k".repeat(5000))));
             }
-            assertThatThrownBy(() -> auth.roleAdd(AuthRoleAddRequest.newBuilder()
-                            .setName("r".repeat(32_769))
-                            .build()))
-                    .hasMessageContaining("request is too large");
+            assertThatThrownBy(() -> client.addRole("r".repeat(32_769))).hasMessageContaining("request is too large");
             assertServes(server, client);
         }
     }
@@ -317,16 +301,12 @@ class FullMemoryTest {
     @Test
     void shouldDeleteLongKeysThatExceedTheHeapTogether() {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             for (int i = 0; i < 300; i++) {
-                client.put("k" + i + "x".repeat(200_000), "v", 0);
+                client.put("k" + i + "x".repeat(200_000), "v");
             }
-            DeleteRangeRequest all = DeleteRangeRequest.newBuilder()
-                    .setKey(bytes("k"))
-                    .setRangeEnd(bytes("l"))
-                    .build();
-            assertThat(KVGrpc.newBlockingStub(client.channel()).deleteRange(all).getDeleted())
-                    .isEqualTo(300);
+
+            assertThat(client.delete("k", "l").getDeleted()).isEqualTo(300);
             assertServes(server, client);
         }
     }
@@ -334,9 +314,9 @@ class FullMemoryTest {
     @Test
     void shouldFinishAResponseThatItsClientReadsLongAfterSigterm() throws IOException {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server);
+                StubClient client = StubClient.retrying(server);
                 ClosedWindow late = new ClosedWindow(server)) {
-            client.put("large", "v".repeat(1 << 20), 0);
+            client.put("large", "v".repeat(1 << 20));
             late.get("large", true);
             late.sync();
             server.signal("TERM");
@@ -351,7 +331,7 @@ class FullMemoryTest {
         int streams = 60;
         int keys = 100;
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             for (int i = 0; i < keys; i++) {
                 client.put("k" + i, ByteString.copyFrom(new byte[30_000]));
             }
@@ -379,28 +359,23 @@ class FullMemoryTest {
                                 failures.add(new AssertionError("the watch has ended"));
                             }
                         })
-                        .onNext(WatchRequest.newBuilder()
-                                .setCreateRequest(create)
-                                .build());
+                        .onNext(watchOf(create));
             }
-            server.await("all events", Group.LIMIT, () -> events.get() == streams * keys || !failures.isEmpty());
+            server.await("all events", LIMIT, () -> events.get() == streams * keys || !failures.isEmpty());
             assertThat(failures).isEmpty();
         }
     }
 
-    private static void addRoles(Client client, int count) {
+    private static void addRoles(StubClient client, int count) {
         for (int i = 0; i < count; i++) {
-            AuthGrpc.newBlockingStub(client.channel())
-                    .roleAdd(AuthRoleAddRequest.newBuilder()
-                            .setName(i + "r".repeat(32_000))
-                            .build());
+            client.addRole(i + "r".repeat(32_000));
         }
     }
 
     @Test
     void shouldRefuseRolesThatTheHeapCannotHoldAndStartAgain() {
         try (ServerProcess server = started(HEAP);
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             assertThatThrownBy(() -> addRoles(client, 5000)).hasMessageContaining(EtcdError.TOO_MANY_USERS.message());
             server.kill();
             server.start();
@@ -411,10 +386,10 @@ class FullMemoryTest {
     @Test
     void shouldExitWhenTheHeapIsFull() {
         try (ServerProcess server = started("-Xmx1g");
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             addRoles(client, 800);
             server.terminate(EXIT_LIMIT);
-            server.withVariables(Map.of("CAIRN_JAVA_OPTS", HEAP));
+            server.withJavaOptions(HEAP);
             assertExits(
                     server,
                     "Java heap space",
@@ -425,7 +400,7 @@ class FullMemoryTest {
     @Test
     void shouldWarnOfARequestLimitThatTheHeapCannotHoldAndKeepALowerOne() {
         try (ServerProcess server = started("-Xmx128m", "--max-request-bytes=100000000");
-                Client client = new Client(server)) {
+                StubClient client = StubClient.retrying(server)) {
             assertThat(server.log()).contains("the heap is too small for --max-request-bytes");
             client.put("k", ByteString.copyFrom(new byte[7_000_000]));
             assertThatThrownBy(() -> client.put("k", ByteString.copyFrom(new byte[60_000_000])))
@@ -458,12 +433,12 @@ class FullMemoryTest {
     @EnabledOnOs(OS.LINUX)
     void shouldExitWhenAThreadCannotStart() throws IOException {
         try (ServerProcess server = started("-Xss512m");
-                Client client = new Client(server)) {
-            client.put("connected", "v", 0);
+                StubClient client = StubClient.retrying(server)) {
+            client.put("connected", "v");
             String status = Files.readString(Path.of("/proc/" + server.pid() + "/status"));
             long bytes = Long.parseLong(status.replaceFirst("(?s).*VmSize:\\s*(\\d+).*", "$1")) << 10;
             // Leaves room for everything but another stack.
-            Command.run(List.of("prlimit", "--pid=" + server.pid(), "--as=" + (bytes + (256 << 20))), Group.LIMIT)
+            Command.run(List.of("prlimit", "--pid=" + server.pid(), "--as=" + (bytes + (256 << 20))), LIMIT)
                     .success();
             assertExits(server, "unable to create native thread", () -> {
                 // Each call starts a thread of another pool. An idle thread that ends meanwhile leaves room for one.

@@ -1,15 +1,12 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.it.cluster.Group.ours;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
-import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -42,24 +39,24 @@ class RepairScaleTest {
         // With a short log, the learner receives the store, as it does in a cluster that has run for some time.
         List<String> flags =
                 List.of(Repairs.FLAG, Repairs.EMPTY_FLAG, "--snapshot-count=1000", "--snapshot-catchup-entries=500");
-        try (Group group = Group.bootstrap(directory, flags, ours(), ours(), ours())) {
-            group.makeLeader(0);
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, flags, ours(), ours(), ours())) {
+            cluster.makeLeader(0);
             Random random = new Random(1);
             byte[] value = new byte[VALUE_BYTES];
             for (long i = 0; i < MEGABYTES * 1_000_000L / VALUE_BYTES; i++) {
                 random.nextBytes(value);
-                group.client(0).put("big" + i, ByteString.copyFrom(value));
+                cluster.client(0).put("big" + i, ByteString.copyFrom(value));
             }
-            Repairs.fill(group);
-            group.makeLeader(0);
+            Repairs.fill(cluster);
+            cluster.makeLeader(0);
             AtomicBoolean done = new AtomicBoolean();
             List<CompletableFuture<Long>> clients = Stream.of(0, 1)
-                    .map(group::member)
+                    .map(cluster::member)
                     .map(member -> CompletableFuture.supplyAsync(
                             () -> writeAndRead(member, done), task -> new Thread(task).start()))
                     .toList();
 
-            ServerProcess member = group.member(2);
+            ServerProcess member = cluster.member(2);
             Duration took;
             try {
                 member.kill();
@@ -74,30 +71,21 @@ class RepairScaleTest {
             System.out.println("repair of " + MEGABYTES + " MB took " + took.toMillis() + " ms");
             clients.forEach(client -> assertThat(client.join()).isPositive());
             assertThat(took).isLessThan(Duration.ofMinutes(1));
-            Repairs.assertWhole(group);
+            Repairs.assertWhole(cluster);
         }
     }
 
     /** Returns the number of rounds; throws the first error. */
     private static long writeAndRead(ServerProcess member, AtomicBoolean done) {
-        ManagedChannel channel =
-                NettyChannelBuilder.forTarget(member.target()).usePlaintext().build();
-        try {
-            ByteString key = ByteString.copyFromUtf8(member.target());
+        try (StubClient client = StubClient.of(member).withDeadline(Duration.ofSeconds(10))) {
+
             long rounds = 0;
             while (!done.get()) {
-                KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofSeconds(10));
-                ByteString value = ByteString.copyFromUtf8(Long.toString(++rounds));
-                var ignored = kv.put(
-                        PutRequest.newBuilder().setKey(key).setValue(value).build());
-                assertThat(kv.range(RangeRequest.newBuilder().setKey(key).build())
-                                .getKvs(0)
-                                .getValue())
-                        .isEqualTo(value);
+                String value = Long.toString(++rounds);
+                client.put(member.target(), value);
+                assertThat(client.values(member.target(), "")).containsExactly(value);
             }
             return rounds;
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

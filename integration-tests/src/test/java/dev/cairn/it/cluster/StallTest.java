@@ -1,31 +1,26 @@
 package dev.cairn.it.cluster;
 
-import static dev.cairn.testing.history.Messages.bytes;
+import static dev.cairn.it.kit.KvRequests.putOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.it.kit.ProcessCluster.LIMIT;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
-import dev.cairn.proto.etcdserverpb.PutRequest;
-import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
 import io.grpc.CallOptions;
-import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,29 +42,25 @@ class StallTest {
     Path directory;
 
     private static void putWithoutResponse(ServerProcess server) {
-        assertThat(Command.run(Command.etcdctl(server, "--command-timeout=1s", "put", "a", "b"), Group.LIMIT)
-                        .exit())
-                .isNotZero();
+        assertThat(server.ctl("--command-timeout=1s", "put", "a", "b").exit()).isNotZero();
     }
 
     @Test
     @MostlyWaits
     void shouldBeLiveButNotReadyWhileTheLogLoopStalls() {
-        try (ServerProcess server =
-                ServerProcess.prepare(Group.ours(), directory).withFailPoints()) {
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory).withFailPoints()) {
             server.start();
             assertThat(server.page("/readyz")).isEqualTo("200 ok");
             FailPointControl.set(server, "raftBeforeSave", FOREVER);
             putWithoutResponse(server);
 
             assertThat(server.page("/readyz")).startsWith("503").contains("linearizable_read failed");
-            assertThat(Command.run(Command.etcdctl(server, "--command-timeout=30s", "put", "a", "c"), Group.LIMIT)
-                            .toString())
+            assertThat(server.ctl("--command-timeout=30s", "put", "a", "c").toString())
                     .contains("etcdserver: request timed out");
             // Long enough for a deadlock to be told from a slow disk.
             server.await(
                     "a long stall",
-                    Group.LIMIT,
+                    LIMIT,
                     () -> server.page("/health")
                             .matches("503 .*etcd-raft has made no progress for (1[1-9]|[2-9][0-9])s.*"));
             assertThat(server.page("/livez")).isEqualTo("200 ok");
@@ -89,34 +80,33 @@ class StallTest {
 
     @Test
     void shouldTransferLeadershipWhenTheApplyLoopStalls() {
-        try (Group group =
-                Group.bootstrapWithFailPoints(directory, List.of(), Group.ours(), Group.ours(), Group.ours())) {
-            int leader = group.awaitLeader();
-            ServerProcess stuck = group.member(leader);
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+            int leader = cluster.awaitLeader();
+            ServerProcess stuck = cluster.member(leader);
             FailPointControl.set(stuck, "beforeApplyOneEntryNormal", FOREVER);
             putWithoutResponse(stuck);
-            stuck.await("another leader", Group.LIMIT, () -> group.awaitLeader() != leader);
+            stuck.await("another leader", LIMIT, () -> cluster.awaitLeader() != leader);
             assertThat(stuck.page("/readyz")).contains("etcd-apply has made no progress");
-            group.ctlUntilDone((leader + 1) % 3, "put", "a", "c");
+            cluster.ctlUntilDone((leader + 1) % 3, "put", "a", "c");
         }
     }
 
     @Test
     @MostlyWaits
     void shouldNotReportALongTurnThatAppliesEntries() {
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory, "--election-timeout=500")
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory, "--election-timeout=500")
                 .withFailPoints()) {
             server.start();
-            try (Client client = new Client(server)) {
+            try (StubClient client = StubClient.retrying(server)) {
                 long first = client.revision();
                 FailPointControl.set(server, "beforeApplyOneEntryNormal", "sleep(200)");
                 List<Future<?>> puts = new ArrayList<>();
                 for (int i = 0; i < 40; i++) {
-                    puts.add(KVGrpc.newFutureStub(client.channel())
-                            .put(PutRequest.newBuilder().setKey(bytes("a")).build()));
+                    puts.add(client.putAsync(putOf("a", "")));
                 }
                 // The last ones may time out.
-                server.await("all puts", Group.LIMIT, () -> puts.stream().allMatch(Future::isDone));
+                server.await("all puts", LIMIT, () -> puts.stream().allMatch(Future::isDone));
                 assertThat(client.revision()).isGreaterThan(first + 10);
             }
             assertThat(server.log()).doesNotContain("loop makes no progress");
@@ -126,10 +116,10 @@ class StallTest {
     @Test
     @MostlyWaits
     void shouldEndWatchesThatRequireALeaderAndFailHealthUntilTheDiskRecovers() {
-        try (ServerProcess server = ServerProcess.prepare(Group.ours(), directory, "--election-timeout=500")
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory, "--election-timeout=500")
                 .withFailPoints()) {
             server.start();
-            try (Client client = new Client(server)) {
+            try (StubClient client = StubClient.retrying(server)) {
                 Supplier<ServingStatus> health = () -> HealthGrpc.newBlockingStub(client.channel())
                         .check(HealthCheckRequest.getDefaultInstance())
                         .getStatus();
@@ -140,55 +130,45 @@ class StallTest {
 
                 assertThatThrownBy(watch::next).hasMessageContaining("etcdserver: no leader");
                 assertThatThrownBy(() -> watchWithLeader(client).next()).hasMessageContaining("etcdserver: no leader");
-                server.await("failing health", Group.LIMIT, () -> health.get() == ServingStatus.NOT_SERVING);
+                server.await("failing health", LIMIT, () -> health.get() == ServingStatus.NOT_SERVING);
 
-                server.await("health", Group.LIMIT, () -> health.get() == ServingStatus.SERVING);
+                server.await("health", LIMIT, () -> health.get() == ServingStatus.SERVING);
                 Pattern changes = Pattern.compile("(?s)\"SERVING\".*\"NOT_SERVING\".*\"SERVING\"");
                 server.await(
                         "both changes in the log",
-                        Group.LIMIT,
+                        LIMIT,
                         () -> changes.matcher(server.log()).find());
                 assertThat(watchWithLeader(client).next().getCreated()).isTrue();
             }
         }
     }
 
-    private static Iterator<WatchResponse> watchWithLeader(Client client) {
-        Metadata metadata = new Metadata();
-        metadata.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    private static Iterator<WatchResponse> watchWithLeader(StubClient client) {
+
         return ClientCalls.blockingServerStreamingCall(
-                ClientInterceptors.intercept(client.channel(), MetadataUtils.newAttachHeadersInterceptor(metadata)),
+                client.withHeader("hasleader", "true").channel(),
                 WatchGrpc.getWatchMethod(),
-                CallOptions.DEFAULT.withDeadlineAfter(Group.LIMIT),
-                WatchRequest.newBuilder()
-                        .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes("a")))
-                        .build());
+                CallOptions.DEFAULT.withDeadlineAfter(LIMIT),
+                watchOf("a"));
     }
 
     @Test
     void shouldRenewAtTheNewLeaderWhenTheOldOneIsFrozen() {
-        try (Group group = Group.bootstrap(directory, Group.ours(), Group.ours(), Group.ours())) {
-            int leader = group.awaitLeader();
-            Client follower = group.client((leader + 1) % 3);
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
+            int leader = cluster.awaitLeader();
+            StubClient follower = cluster.client((leader + 1) % 3);
             long lease = follower.grant(3);
             // Without the client's retries, and with its stream ended after the request, as the JSON gateway does.
-            ManagedChannel channel = NettyChannelBuilder.forTarget(
-                            group.member((leader + 1) % 3).target())
-                    .usePlaintext()
-                    .build();
+
             Supplier<Long> renew = () -> ClientCalls.blockingUnaryCall(
-                            channel,
+                            follower.channel(),
                             LeaseGrpc.getLeaseKeepAliveMethod(),
-                            CallOptions.DEFAULT.withDeadlineAfter(Group.LIMIT),
+                            CallOptions.DEFAULT.withDeadlineAfter(LIMIT),
                             LeaseKeepAliveRequest.newBuilder().setID(lease).build())
                     .getTTL();
-            try {
-                assertThat(renew.get()).isEqualTo(3);
-                group.signal(leader, "STOP");
-                assertThat(renew.get()).isEqualTo(3);
-            } finally {
-                channel.shutdownNow();
-            }
+            assertThat(renew.get()).isEqualTo(3);
+            cluster.signal(leader, "STOP");
+            assertThat(renew.get()).isEqualTo(3);
         }
     }
 }

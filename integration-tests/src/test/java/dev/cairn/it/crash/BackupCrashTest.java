@@ -1,34 +1,31 @@
 package dev.cairn.it.crash;
 
+import static dev.cairn.it.kit.KvRequests.prefixOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.it.backup.Backups;
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
+import dev.cairn.it.kit.WriteLedger;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.format.EtcdRevision;
-import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.testing.Seed;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -50,7 +47,6 @@ class BackupCrashTest {
     private static final int WRITERS = 6;
     private static final int SAMPLES_A_ROUND = 3;
     private static final long BUMP = 1_000_000_000;
-    private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
@@ -66,37 +62,17 @@ class BackupCrashTest {
 
     /** All keys at a revision. */
     private static Map<String, KeyValue> read(ServerProcess server, long revision) {
-        ManagedChannel channel = NettyChannelBuilder.forTarget(server.target())
-                .usePlaintext()
-                .maxInboundMessageSize(Integer.MAX_VALUE)
-                .build();
-        try {
-            RangeResponse response = KVGrpc.newBlockingStub(channel)
-                    .range(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFrom(new byte[1]))
-                            .setRangeEnd(ByteString.copyFrom(new byte[1]))
-                            .setRevision(revision)
-                            .build());
+        try (StubClient client = StubClient.of(server).withLargeResponses()) {
+            RangeResponse response = client.get(prefixOf("").setRevision(revision));
             Map<String, KeyValue> keys = new TreeMap<>();
             response.getKvsList().forEach(each -> keys.put(each.getKey().toStringUtf8(), each));
             return keys;
-        } finally {
-            channel.shutdownNow();
         }
     }
 
     private static long currentRevision(ServerProcess server) {
-        ManagedChannel channel =
-                NettyChannelBuilder.forTarget(server.target()).usePlaintext().build();
-        try {
-            return KVGrpc.newBlockingStub(channel)
-                    .range(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("none"))
-                            .build())
-                    .getHeader()
-                    .getRevision();
-        } finally {
-            channel.shutdownNow();
+        try (StubClient client = StubClient.of(server).withLargeResponses()) {
+            return client.get("none").getHeader().getRevision();
         }
     }
 
@@ -146,7 +122,7 @@ class BackupCrashTest {
     void shouldGiveBackWhatReadersSawWheneverItIsKilled() throws Exception {
         String replay = Seed.replay(seed);
         Path backups = Files.createDirectory(directory.resolve("backups"));
-        Ledger ledger = new Ledger();
+        WriteLedger ledger = new WriteLedger();
         TreeMap<Long, Map<String, KeyValue>> seen = new TreeMap<>();
         try (ServerProcess server = ServerProcess.prepare(
                 Programs.ours(),
@@ -201,34 +177,34 @@ class BackupCrashTest {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         TreeMap<Long, Map<String, KeyValue>> seen = new TreeMap<>();
         Path ours = Programs.ours();
-        try (Group group = Group.bootstrap(
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(
                 directory,
                 List.of("--backup-dir=" + backups, "--backup-interval=1h", "--backup-archive"),
                 ours,
                 ours,
                 ours)) {
-            int first = group.awaitLeader();
-            new Backups(backups).awaitReached(new Target.AtRevision(1), group.member(first));
+            int first = cluster.awaitLeader();
+            new Backups(backups).awaitReached(new Target.AtRevision(1), cluster.member(first));
             for (int round = 0; round < ROUNDS; round++) {
-                int leader = group.awaitLeader();
+                int leader = cluster.awaitLeader();
                 int other = (leader + 1 + random.nextInt(2)) % 3;
                 for (int i = 0; i < 10 + random.nextInt(20); i++) {
-                    group.ctlUntilDone(other, "put", "key-" + random.nextInt(9), round + "/" + i);
+                    cluster.ctlUntilDone(other, "put", "key-" + random.nextInt(9), round + "/" + i);
                 }
-                long revision = currentRevision(group.member(other));
-                seen.put(revision, read(group.member(other), revision));
+                long revision = currentRevision(cluster.member(other));
+                seen.put(revision, read(cluster.member(other), revision));
                 if (round % 2 == 1) {
-                    group.makeLeader(other);
+                    cluster.makeLeader(other);
                 } else {
-                    group.member(leader).kill();
-                    group.ctlUntilDone(other, "put", "without", "m" + leader);
-                    group.start(leader);
+                    cluster.member(leader).kill();
+                    cluster.ctlUntilDone(other, "put", "without", "m" + leader);
+                    cluster.start(leader);
                 }
             }
-            int last = group.awaitLeader();
-            long newest = currentRevision(group.member(last));
-            seen.put(newest, read(group.member(last), newest));
-            new Backups(backups).awaitReached(new Target.AtRevision(newest), group.member(last));
+            int last = cluster.awaitLeader();
+            long newest = currentRevision(cluster.member(last));
+            seen.put(newest, read(cluster.member(last), newest));
+            new Backups(backups).awaitReached(new Target.AtRevision(newest), cluster.member(last));
         }
         // Despite the changes of leader, there was only one backup in this hour, and only one archive line.
         assertThat(new Backups(backups).fulls()).as(Seed.replay(seed)).hasSize(1);
@@ -257,8 +233,7 @@ class BackupCrashTest {
             assertThat(currentRevision(server)).isGreaterThan(revision + BUMP);
             assertThat(read(server, 0)).isEqualTo(expected);
             // A client that has seen later revisions than the restored one is notified that it has to start again.
-            assertThat(Command.run(Command.etcdctl(server, "get", "any", "--rev=" + (revision + 5)), LIMIT)
-                            .err())
+            assertThat(server.ctl("get", "any", "--rev=" + (revision + 5)).err())
                     .contains("required revision has been compacted");
         }
     }

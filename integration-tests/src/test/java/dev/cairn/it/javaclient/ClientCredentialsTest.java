@@ -1,5 +1,6 @@
 package dev.cairn.it.javaclient;
 
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,10 +11,9 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyRange;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.parallel.MostlyWaits;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.testing.TcpRelay;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -40,16 +40,15 @@ class ClientCredentialsTest {
     @Test
     @MostlyWaits
     void shouldComeBackWhenItsLoginWorks(@TempDir Path directory) throws Exception {
-        try (ServerProcess server = ServerProcess.start(Group.real(), directory, "--bcrypt-cost=4");
-                FaultyRelay relay = new FaultyRelay(server.clientPort());
+        try (ServerProcess server = ServerProcess.start(real(), directory, "--bcrypt-cost=4");
+                TcpRelay relay = new TcpRelay(server.clientPort());
                 EtcdClient root = EtcdClient.builder()
                         .endpoints(server.clientUrl())
                         .user("root", "secret")
                         .timeout(LIMIT)
                         .connect()) {
-            Consumer<String> etcdctl =
-                    line -> Command.run(Command.etcdctl(server, ("--user=root:secret " + line).split(" ")), LIMIT)
-                            .success();
+            Consumer<String> etcdctl = line ->
+                    server.ctl(("--user=root:secret " + line).split(" ")).success();
             Stream.of("user add root:secret", "user grant-role root root", "auth enable")
                     .forEach(etcdctl);
             try (EtcdClient client = EtcdClient.builder()

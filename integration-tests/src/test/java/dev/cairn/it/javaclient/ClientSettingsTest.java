@@ -1,5 +1,7 @@
 package dev.cairn.it.javaclient;
 
+import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,11 +17,10 @@ import dev.cairn.client.Op;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.Watch;
-import dev.cairn.it.cluster.Group;
 import dev.cairn.it.parallel.MostlyWaits;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
+import dev.cairn.testing.TcpRelay;
 import dev.cairn.testing.tls.Authority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +49,7 @@ class ClientSettingsTest {
     Path directory;
 
     static Stream<Path> servers() {
-        return Stream.of(Group.ours(), Group.real());
+        return Stream.of(ours(), real());
     }
 
     private static void assertExplains(EtcdClientBuilder builder, String... parts) {
@@ -69,7 +70,7 @@ class ClientSettingsTest {
     void shouldFailInTimeAndBackOffWithoutAServer() throws Exception {
         String closed = "http://127.0.0.1:" + Ports.next();
         assertExplains(to(closed), closed, "cannot connect");
-        try (FaultyRelay relay = new FaultyRelay(Ports.next());
+        try (TcpRelay relay = new TcpRelay(Ports.next());
                 EtcdClient client =
                         to(relay.url()).timeout(Duration.ofSeconds(3)).connect()) {
             ClientSuite.assertFails(Reason.UNAVAILABLE, () -> client.put("/key", ""));
@@ -146,8 +147,7 @@ class ClientSettingsTest {
     @MethodSource("servers")
     void shouldLogInAgainAndStayBelowItsPrefix(Path program) throws Exception {
         try (ServerProcess server = ServerProcess.start(program, directory, "--bcrypt-cost=4")) {
-            Consumer<String> etcdctl = line ->
-                    Command.run(Command.etcdctl(server, line.split(" ")), LIMIT).success();
+            Consumer<String> etcdctl = line -> server.ctl(line.split(" ")).success();
             Stream.of(
                             "user add root:secret",
                             "user grant-role root root",

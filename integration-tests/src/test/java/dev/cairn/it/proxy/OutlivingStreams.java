@@ -1,20 +1,19 @@
 package dev.cairn.it.proxy;
 
-import static dev.cairn.it.proxy.Wires.bytes;
+import static dev.cairn.it.kit.KvRequests.prefixOf;
+import static dev.cairn.it.kit.KvRequests.watchOf;
+import static dev.cairn.testing.history.Messages.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
-import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.SnapshotRequest;
 import dev.cairn.proto.etcdserverpb.WatchCancelRequest;
-import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchProgressRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
@@ -24,7 +23,6 @@ import dev.cairn.proto.v3electionpb.ElectionGrpc;
 import dev.cairn.proto.v3electionpb.LeaderRequest;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proto.v3lockpb.LockRequest;
-import io.grpc.Channel;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -50,36 +48,34 @@ final class OutlivingStreams {
     private final ServerProcess server;
     private final Accounts accounts;
     private final String token;
-    private final Channel user;
+    private final StubClient user;
     private final String prefix;
 
     /** @param prefix of keys that nothing else uses */
-    OutlivingStreams(ServerProcess server, Accounts accounts, Channel route, String token, String prefix) {
+    OutlivingStreams(ServerProcess server, Accounts accounts, StubClient route, String token, String prefix) {
         this.server = server;
         this.accounts = accounts;
         this.token = token;
-        this.user = Accounts.withToken(route, token);
+        this.user = route.withToken(token);
         this.prefix = prefix;
     }
 
     /** Expects an event, asks for progress unless a gRPC proxy would ignore that, cancels, and watches again. */
-    Callable<List<String>> watch(boolean progress) throws InterruptedException {
+    Callable<List<String>> watch(boolean progress) {
         String key = prefix + "watched";
-        WatchRequest create = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes(key)))
-                .build();
+        WatchRequest create = watchOf(key);
         WatchRequest ask = WatchRequest.newBuilder()
                 .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                 .build();
         WatchRequest cancel = WatchRequest.newBuilder()
                 .setCancelRequest(WatchCancelRequest.getDefaultInstance())
                 .build();
-        var call = new OpenCall<>(user, WatchGrpc.getWatchMethod(), create, OutlivingStreams::describe);
+        var call = new CallTranscript<>(user, WatchGrpc.getWatchMethod(), create, OutlivingStreams::describe);
         assertThat(call.next()).contains("created").doesNotContain("canceled");
         return () -> {
             put(key, "later");
             String first = call.next();
-            if (OpenCall.isEnd(first) || first.contains("canceled")) {
+            if (CallTranscript.isEnd(first) || first.contains("canceled")) {
                 return List.of(first);
             }
             return List.of(first, progress ? call.ask(ask) : "", call.ask(cancel), call.ask(create));
@@ -88,30 +84,29 @@ final class OutlivingStreams {
 
     private static String describe(WatchResponse response) {
         return response.getEventsCount() + " events "
-                + Wires.text(response.toBuilder().clearHeader().clearEvents().build());
+                + CallTranscript.text(
+                        response.toBuilder().clearHeader().clearEvents().build());
     }
 
-    Callable<List<String>> keepAlive(boolean withKey) throws InterruptedException {
+    Callable<List<String>> keepAlive(boolean withKey) {
         long lease = grant();
         if (withKey) {
-            kv().put(Wires.put(prefix + "leased", "").toBuilder()
-                    .setLease(lease)
-                    .build());
+            accounts.root().put(prefix + "leased", "", lease);
         }
         var renewal = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
-        var call = new OpenCall<>(
+        var call = new CallTranscript<>(
                 user, LeaseGrpc.getLeaseKeepAliveMethod(), renewal, renewed -> "TTL " + renewed.getTTL());
         assertThat(call.next()).isEqualTo("TTL 600");
         return () -> List.of(call.ask(renewal));
     }
 
     /** The leader proclaims a value, and then makes way for another one. */
-    Callable<List<String>> observe() throws InterruptedException {
+    Callable<List<String>> observe() {
         String name = prefix + "observed";
         put(name + "/1", "first");
         put(name + "/2", "successor");
         var request = LeaderRequest.newBuilder().setName(bytes(name)).build();
-        var call = new OpenCall<>(
+        var call = new CallTranscript<>(
                 user,
                 ElectionGrpc.getObserveMethod(),
                 request,
@@ -123,7 +118,7 @@ final class OutlivingStreams {
             put(name + "/1", "later");
             String proclaimed = call.next();
             delete(name + "/1");
-            return OpenCall.isEnd(proclaimed) ? List.of(proclaimed) : List.of(proclaimed, call.next());
+            return CallTranscript.isEnd(proclaimed) ? List.of(proclaimed) : List.of(proclaimed, call.next());
         };
     }
 
@@ -131,7 +126,8 @@ final class OutlivingStreams {
         String name = prefix + "lock";
         var request =
                 LockRequest.newBuilder().setName(bytes(name)).setLease(grant()).build();
-        return behindHolder(name, () -> new OpenCall<>(user, LockGrpc.getLockMethod(), request, won -> "won")::next);
+        return behindHolder(
+                name, () -> new CallTranscript<>(user, LockGrpc.getLockMethod(), request, won -> "won")::next);
     }
 
     Callable<List<String>> campaign() throws Exception {
@@ -141,7 +137,7 @@ final class OutlivingStreams {
                 .setLease(grant())
                 .build();
         return behindHolder(
-                name, () -> new OpenCall<>(user, ElectionGrpc.getCampaignMethod(), request, won -> "won")::next);
+                name, () -> new CallTranscript<>(user, ElectionGrpc.getCampaignMethod(), request, won -> "won")::next);
     }
 
     /** @param contend starts the call, and returns the wait for its outcome */
@@ -152,7 +148,8 @@ final class OutlivingStreams {
         await().pollInterval(Duration.ofMillis(5)).until(() -> watchers() > before);
         return () -> {
             delete(name + "/holder");
-            return List.of(outcome.call(), kv().range(below(name)).getCount() + " keys");
+            return List.of(
+                    outcome.call(), accounts.root().get(prefixOf(name + "/")).getCount() + " keys");
         };
     }
 
@@ -167,16 +164,17 @@ final class OutlivingStreams {
     }
 
     /** Reads the keys below the name, which must be more than the connections buffer. */
-    Callable<List<String>> rangeStream(String name) throws InterruptedException {
-        return paused(new OpenCall<>(user, KVGrpc.getRangeStreamMethod(), below(name), chunk -> "chunk"));
+    Callable<List<String>> rangeStream(String name) {
+        return paused(new CallTranscript<>(
+                user, KVGrpc.getRangeStreamMethod(), prefixOf(name + "/").build(), chunk -> "chunk"));
     }
 
-    Callable<List<String>> snapshot() throws InterruptedException {
-        return paused(new OpenCall<>(
+    Callable<List<String>> snapshot() {
+        return paused(new CallTranscript<>(
                 user, MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), chunk -> "chunk"));
     }
 
-    private static Callable<List<String>> paused(OpenCall<?, ?> call) throws InterruptedException {
+    private static Callable<List<String>> paused(CallTranscript<?, ?> call) {
         assertThat(call.next()).isEqualTo("chunk");
         return () -> List.of(call.end());
     }
@@ -238,27 +236,15 @@ final class OutlivingStreams {
         return Base64.getEncoder().encodeToString(bytes(text).toByteArray());
     }
 
-    private static RangeRequest below(String name) {
-        return Wires.range(name + "/").toBuilder()
-                .setRangeEnd(bytes(name + "0"))
-                .build();
-    }
-
     private long grant() {
-        return LeaseGrpc.newBlockingStub(accounts.root())
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
-                .getID();
+        return accounts.root().grant(600);
     }
 
     private void put(String key, String value) {
-        kv().put(Wires.put(key, value));
+        accounts.root().put(key, value);
     }
 
     private void delete(String key) {
-        kv().deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)).build());
-    }
-
-    private KVGrpc.KVBlockingStub kv() {
-        return KVGrpc.newBlockingStub(accounts.root());
+        accounts.root().delete(key);
     }
 }

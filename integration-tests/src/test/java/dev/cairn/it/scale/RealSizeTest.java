@@ -1,22 +1,18 @@
 package dev.cairn.it.scale;
 
-import static dev.cairn.it.cluster.Group.ours;
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.cairn.it.cluster.Group;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.PutResponse;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
-import io.grpc.Channel;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,8 +54,7 @@ class RealSizeTest {
     private static final int UPDATES_PER_SECOND = 100;
     private static final int UPDATES_IN_FLIGHT_MAX = 500;
     private static final String QUOTA = "--quota-backend-bytes=" + (8L << 30);
-    private static final Consumer<ServerProcess> MEMORY =
-            member -> member.withVariables(Map.of("CAIRN_JAVA_OPTS", "-XX:MaxRAM=4g"));
+    private static final Consumer<ServerProcess> MEMORY = member -> member.withJavaOptions("-XX:MaxRAM=4g");
     private static final Duration LIMIT = Duration.ofMinutes(15);
 
     @TempDir
@@ -69,7 +64,7 @@ class RealSizeTest {
     private final Map<Status.Code, Integer> failures = new ConcurrentSkipListMap<>();
     private final Semaphore room = new Semaphore(UPDATES_IN_FLIGHT_MAX);
     private final ScheduledExecutorService load = Executors.newSingleThreadScheduledExecutor();
-    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final List<StubClient> clients = new ArrayList<>();
     private final List<Command> commands = new ArrayList<>();
     private final List<PodWatch> watches = new ArrayList<>();
     private long stepBeganNanos = System.nanoTime();
@@ -77,39 +72,40 @@ class RealSizeTest {
     @AfterEach
     void stop() {
         load.shutdownNow();
-        channels.forEach(ManagedChannel::shutdownNow);
+        clients.forEach(StubClient::close);
         commands.forEach(Command::kill);
     }
 
     @Test
     void shouldDisturbNoWatchAndNoLock() {
-        try (Group group = Group.bootstrap(directory, List.of(QUOTA), MEMORY, ours(), ours(), ours())) {
-            group.makeLeader(0);
-            fill(connect(group.member(0)));
-            group.makeLeader(0);
-            done("filling " + group.ctlUntilDone(0, "endpoint", "status").split(", ", -1)[4]);
+        try (ProcessCluster cluster =
+                ProcessCluster.bootstrap(directory, List.of(QUOTA), MEMORY, ours(), ours(), ours())) {
+            cluster.makeLeader(0);
+            fill(connect(cluster.member(0)));
+            cluster.makeLeader(0);
+            done("filling " + cluster.ctlUntilDone(0, "endpoint", "status").split(", ", -1)[4]);
 
-            watches.add(PodWatch.open(connect(group.member(1))));
-            watches.add(PodWatch.open(connect(group.member(2))));
-            Command holder = start(group.member(1), "lock", "job");
+            watches.add(PodWatch.open(connect(cluster.member(1))));
+            watches.add(PodWatch.open(connect(cluster.member(2))));
+            Command holder = start(cluster.member(1), "lock", "job");
             holder.awaitLines(1, LIMIT);
-            Command waiter = start(group.member(2), "lock", "job", "echo", "locked");
-            await().atMost(LIMIT).until(() -> lockKeys(group).size() == 2);
-            List<String> queue = lockKeys(group);
-            Channel writer = connect(group.member(1));
+            Command waiter = start(cluster.member(2), "lock", "job", "echo", "locked");
+            await().atMost(LIMIT).until(() -> lockKeys(cluster).size() == 2);
+            List<String> queue = lockKeys(cluster);
+            StubClient writer = connect(cluster.member(1));
             var unused = load.scheduleAtFixedRate(
                     () -> update(writer), 0, 1_000_000 / UPDATES_PER_SECOND, TimeUnit.MICROSECONDS);
 
-            int joined = join(group);
+            int joined = join(cluster);
             done("joining");
-            deleteEvents(group);
+            deleteEvents(cluster);
             done("deleting and compacting");
             for (int member = 0; member <= joined; member++) {
-                operate(group.member(member), "defrag");
+                operate(cluster.member(member), "defrag");
             }
             done("defragmenting");
-            group.makeLeader(0);
-            group.member(0).kill();
+            cluster.makeLeader(0);
+            cluster.member(0).kill();
             int before = acknowledged.size();
             await().atMost(LIMIT).until(() -> acknowledged.size() > before + 5 * UPDATES_PER_SECOND);
             done("losing the leader");
@@ -120,23 +116,20 @@ class RealSizeTest {
                 await().atMost(LIMIT).until(() -> watch.end() != null || watch.hasReceived(acknowledged));
                 assertThat(watch.end()).isNull();
             }
-            assertThat(lockKeys(group)).isEqualTo(queue);
+            assertThat(lockKeys(cluster)).isEqualTo(queue);
             holder.stop(LIMIT);
             assertThat(waiter.await(LIMIT).success()).contains("locked");
-            assertThat(group.member(joined).log()).containsOnlyOnce("applied snapshot");
+            assertThat(cluster.member(joined).log()).containsOnlyOnce("applied snapshot");
         }
     }
 
-    private void fill(Channel channel) {
+    private void fill(StubClient client) {
         // Three writers keep the members busy while the next transaction is made.
         Parallel.forEach(List.of(0, 1, 2), writer -> {
             long lease = 0;
             for (int first = writer * PUTS_PER_TXN; first < EVENTS + PODS; first += 3 * PUTS_PER_TXN) {
                 if (first < EVENTS && first / (3 * PUTS_PER_TXN) % (EVENTS_PER_LEASE / PUTS_PER_TXN) == 0) {
-                    lease = LeaseGrpc.newBlockingStub(channel)
-                            .leaseGrant(
-                                    LeaseGrantRequest.newBuilder().setTTL(3600).build())
-                            .getID();
+                    lease = client.grant(3600);
                 }
                 TxnRequest.Builder txn = TxnRequest.newBuilder();
                 for (int i = first; i < first + PUTS_PER_TXN; i++) {
@@ -144,18 +137,17 @@ class RealSizeTest {
                             .setRequestPut(
                                     i < EVENTS ? KubernetesObjects.event(i, lease) : KubernetesObjects.pod(i - EVENTS));
                 }
-                assertThat(KVGrpc.newBlockingStub(channel).txn(txn.build()).getSucceeded())
-                        .isTrue();
+                assertThat(client.txn(txn).getSucceeded()).isTrue();
             }
         });
     }
 
     /** A cluster that is slower than the load gets fewer updates. */
-    private void update(Channel channel) {
+    private void update(StubClient client) {
         if (!room.tryAcquire()) {
             return;
         }
-        KVGrpc.newStub(channel)
+        KVGrpc.newStub(client.channel())
                 .put(KubernetesObjects.pod(ThreadLocalRandom.current().nextInt(PODS)), new StreamObserver<>() {
                     @Override
                     public void onNext(PutResponse response) {
@@ -175,29 +167,26 @@ class RealSizeTest {
                 });
     }
 
-    private static int join(Group group) {
-        int number = group.prepare(ours());
-        ServerProcess member = group.member(number);
-        MEMORY.accept(member);
-        group.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + member.peerUrl());
-        assertThat(member.withFlags(group.flags(number, "existing", QUOTA)).tryStart(LIMIT))
+    private static int join(ProcessCluster cluster) {
+        int number = cluster.prepare(ours());
+        ServerProcess member = cluster.member(number);
+
+        cluster.changeUntilDone("member", "add", "m" + number, "--learner", "--peer-urls=" + member.peerUrl());
+        assertThat(member.withFlags(cluster.flags(number, "existing", QUOTA)).tryStart(LIMIT))
                 .isNull();
-        group.changeUntilDone("member", "promote", group.id(number));
+        cluster.changeUntilDone("member", "promote", cluster.id(number));
         return number;
     }
 
-    private void deleteEvents(Group group) {
+    private void deleteEvents(ProcessCluster cluster) {
         // On a small machine the deletion may outlast the timeout of its request.
-        group.ctlUntilDone(0, "del", "--prefix", KubernetesObjects.EVENTS);
-        long revision = KVGrpc.newBlockingStub(connect(group.member(0)))
-                .put(KubernetesObjects.pod(0))
-                .getHeader()
-                .getRevision();
-        operate(group.member(0), "compact", Long.toString(revision));
+        cluster.ctlUntilDone(0, "del", "--prefix", KubernetesObjects.EVENTS);
+        long revision = connect(cluster.member(0)).put(KubernetesObjects.pod(0).toBuilder());
+        operate(cluster.member(0), "compact", Long.toString(revision));
     }
 
-    private static List<String> lockKeys(Group group) {
-        return group.ctlUntilDone(1, "get", "--prefix", "job/", "--keys-only")
+    private static List<String> lockKeys(ProcessCluster cluster) {
+        return cluster.ctlUntilDone(1, "get", "--prefix", "job/", "--keys-only")
                 .lines()
                 .filter(line -> !line.isEmpty())
                 .toList();
@@ -214,12 +203,9 @@ class RealSizeTest {
         return commands.get(commands.size() - 1);
     }
 
-    private Channel connect(ServerProcess member) {
-        channels.add(NettyChannelBuilder.forTarget(member.target())
-                .usePlaintext()
-                .maxInboundMessageSize(Integer.MAX_VALUE)
-                .build());
-        return channels.get(channels.size() - 1);
+    private StubClient connect(ServerProcess member) {
+        clients.add(StubClient.of(member).withLargeResponses().withDeadline(LIMIT));
+        return clients.get(clients.size() - 1);
     }
 
     private void done(String step) {

@@ -6,9 +6,9 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
@@ -159,12 +159,11 @@ class PeerPortTest {
 
     private Map<Integer, String> responses(ServerProcess server, List<Question> questions) throws Exception {
         server.awaitStorageVersion();
-        try (Client client = new Client(server)) {
+        try (StubClient client = StubClient.of(server)) {
             for (int i = 1; i <= 7; i++) {
-                client.put("key" + i % 3, "value" + i, 0);
+                client.put("key" + i % 3, "value" + i);
             }
-            client.leases.leaseGrant(
-                    LeaseGrantRequest.newBuilder().setID(LEASE_ID).setTTL(5000).build());
+            client.grant(LEASE_ID, 5000);
             client.put("leased", "value", LEASE_ID);
             client.compact(6);
         }
