@@ -99,7 +99,7 @@ restart "$leader" KILL 137
 returned=$EPOCHSECONDS
 for member in "${STORE_MEMBERS[@]}"; do
     await_writes "$member" $FAULT_REVISIONS
-    restart "$member" TERM 143
+    restart "$member" TERM 0
 done
 say "the faults are over"
 [ -n "${TEST_FOCUS:-}" ] || tests_run

@@ -261,7 +261,7 @@ class BucketBackupTest {
                 server.await("a growing age", LIMIT, () -> metric(server, AGE) >= 4);
                 server.await("the archive", LIMIT, () -> metric(server, "cairn_backup_archive_revision") == revision);
                 // Far less than the time limit of a request to the bucket.
-                assertThat(server.terminate(Duration.ofSeconds(20))).isEqualTo(143);
+                assertThat(server.terminate(Duration.ofSeconds(20))).isZero();
             } finally {
                 s3.signal("CONT");
             }

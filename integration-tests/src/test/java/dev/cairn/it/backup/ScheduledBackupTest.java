@@ -150,7 +150,7 @@ class ScheduledBackupTest {
             // The archive still contains the revisions that are compacted here.
             ctl(server, "compact", Long.toString(revision(server) - 1));
             archive.awaitReached(new Target.AtRevision(revision(server)), server);
-            assertThat(server.terminate(LIMIT)).isEqualTo(143);
+            assertThat(server.terminate(LIMIT)).isZero();
         }
         for (int i : List.of(0, 2, revisions.size() - 1)) {
             check(backups, "revision-" + i, "--to-revision=" + revisions.get(i), seen.get(i));

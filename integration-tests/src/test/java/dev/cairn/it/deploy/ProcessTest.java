@@ -45,7 +45,7 @@ class ProcessTest {
                         .forEach(signal -> server.signal(Integer.toString(signal)));
 
                 Command.run(Command.etcdctl(server, "put", "k", "v"), LIMIT).success();
-                assertThat(server.terminate(LIMIT)).isEqualTo(143);
+                assertThat(server.terminate(LIMIT)).isZero();
             }
         }
     }

@@ -116,7 +116,9 @@ final class HttpDuel implements AutoCloseable {
     Response request(String method, String path, String body, String... headers) {
         Response expected = send(real, method, path, body, headers);
         Response actual = send(ours, method, path, body, headers);
-        Response comparable = isSameSyntaxError(actual.body(), expected.body())
+        // The only field of this response is the header, which etcd sends from 3.8 on.
+        boolean isDefragmented = path.endsWith("/defragment") && actual.status() == 200;
+        Response comparable = isDefragmented || isSameSyntaxError(actual.body(), expected.body())
                 ? new Response(actual.status(), actual.headers(), expected.body())
                 : actual;
         note(method + " " + path + " " + shortened(body) + " " + List.of(headers), comparable, expected);
@@ -344,6 +346,8 @@ final class HttpDuel implements AutoCloseable {
             // Sorted by name, since neither the order nor white space is significant.
             JsonObject masked = new JsonObject();
             boolean member = object.has("peerURLs");
+            // etcd sends the leader from 3.8 on.
+            object.remove("leader_id");
             new TreeSet<>(object.keySet())
                     .forEach(key -> masked.add(
                             key,

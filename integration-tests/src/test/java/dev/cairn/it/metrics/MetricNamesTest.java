@@ -19,6 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the series of both servers: everything that only one of them has needs a reason. */
 class MetricNamesTest {
+    private static final String OF_ETCD_38 = "etcd_disk_backend_defrag_blocking_duration_seconds";
+
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Duration LATE = Duration.ofSeconds(15);
 
@@ -145,7 +147,7 @@ class MetricNamesTest {
                 .isEmpty();
         assertThat(Differences.missing(actual, expected, Map.of()))
                 .as("families that only ours has")
-                .allMatch(name -> name.startsWith("cairn_"));
+                .allMatch(name -> name.startsWith("cairn_") || name.equals(OF_ETCD_38));
         expected.families().forEach((name, family) -> {
             Scrape.Family own = actual.families().get(name);
             if (own != null) {

@@ -6,9 +6,11 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import dev.cairn.proto.etcdserverpb.AlarmResponse;
 import dev.cairn.proto.etcdserverpb.AuthenticateResponse;
+import dev.cairn.proto.etcdserverpb.DefragmentResponse;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.proto.etcdserverpb.MemberListResponse;
+import dev.cairn.proto.etcdserverpb.MoveLeaderResponse;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -127,7 +129,7 @@ final class Comparison {
                 value instanceof ByteString bytes ? '"' + TextFormat.escapeBytes(bytes) + '"' : value.toString());
     }
 
-    /** Replaces the IDs of cluster and member, and the term, by 1. */
+    /** Replaces the IDs of cluster and member, and the term, by 1. Drops the leader, which etcd 3.7 does not send. */
     static Message withoutIdentity(Message message) {
         Message.Builder builder = message.toBuilder();
         for (Map.Entry<FieldDescriptor, Object> entry : message.getAllFields().entrySet()) {
@@ -147,6 +149,7 @@ final class Comparison {
                                 .setClusterId(known(header.getClusterId()))
                                 .setMemberId(known(header.getMemberId()))
                                 .setRaftTerm(known(header.getRaftTerm()))
+                                .clearLeaderId()
                                 .build());
             } else {
                 builder.setField(field, withoutIdentity((Message) entry.getValue()));
@@ -162,6 +165,10 @@ final class Comparison {
         }
         if (request instanceof TxnRequest txn && bare instanceof TxnResponse answer) {
             return ordered(txn, answer);
+        }
+        if (bare instanceof DefragmentResponse || bare instanceof MoveLeaderResponse) {
+            // Their only field is the header, which etcd sends from 3.8 on.
+            return bare.getDefaultInstanceForType();
         }
         if (bare instanceof AuthenticateResponse answer) {
             return answer.toBuilder()

@@ -63,7 +63,6 @@ class ErrorsTest {
     private static final int CHANGES = 1500;
 
     private static final int LARGE_BYTES = 1_400_000;
-    private static final int SIGTERM_EXIT = 143;
     private static final int ATTEMPTS_MAX = 50;
     private static final String[] QUICK = {"--heartbeat-interval=10", "--election-timeout=100"};
 
@@ -235,7 +234,7 @@ class ErrorsTest {
             ListenableFuture<?> range =
                     client.stub(KVGrpc::newFutureStub).range(rangeOf("k").build());
             awaitNoLeader(client);
-            assertThat(server.terminate(LIMIT)).isEqualTo(SIGTERM_EXIT);
+            assertThat(server.terminate(LIMIT)).isZero();
             assertThat(outcome(put::get)).isEqualTo("UNAVAILABLE: etcdserver: server stopped");
             assertThat(outcome(range::get))
                     .isIn("UNAVAILABLE: etcdserver: leader changed", "UNAVAILABLE: etcdserver: server stopped");
@@ -247,7 +246,7 @@ class ErrorsTest {
     void shouldTellOpenStreamsThatItStops() throws Exception {
         run(Programs.ours(), "ours", (server, client, told) -> {
             CompletableFuture<Status> watch = watchWithLeader(client);
-            assertThat(server.terminate(LIMIT)).isEqualTo(SIGTERM_EXIT);
+            assertThat(server.terminate(LIMIT)).isZero();
             assertThat(CensusClient.text(watch.get(CensusClient.WAIT_SECONDS, TimeUnit.SECONDS)))
                     .isEqualTo("UNAVAILABLE: etcdserver: server stopped");
         });

@@ -128,13 +128,21 @@ class FieldsTest {
                             == maintenance
                                     .hash(HashRequest.getDefaultInstance())
                                     .getHash()));
-            told.add("defragment " + text(maintenance.defragment(DefragmentRequest.getDefaultInstance())));
+            // LeaderHintTest checks the headers of these three, which etcd 3.7 does not send.
+            told.add("defragment "
+                    + text(maintenance.defragment(DefragmentRequest.getDefaultInstance()).toBuilder()
+                            .clearHeader()
+                            .build()));
             told.add("snapshot " + snapshot(maintenance.snapshot(SnapshotRequest.getDefaultInstance())));
             var status = maintenance.status(StatusRequest.getDefaultInstance());
             told.add("move "
-                    + text(maintenance.moveLeader(MoveLeaderRequest.newBuilder()
-                            .setTargetID(status.getHeader().getMemberId())
-                            .build())));
+                    + text(maintenance
+                            .moveLeader(MoveLeaderRequest.newBuilder()
+                                    .setTargetID(status.getHeader().getMemberId())
+                                    .build())
+                            .toBuilder()
+                            .clearHeader()
+                            .build()));
             told.add("status " + status.hasDowngradeInfo() + text(status.getDowngradeInfo()));
             var downgrade = maintenance.downgrade(DowngradeRequest.newBuilder()
                     .setAction(DowngradeRequest.DowngradeAction.ENABLE)
@@ -228,8 +236,7 @@ class FieldsTest {
             digest.update(last);
             SnapshotResponse response = responses.next();
             last = response.getBlob().toByteArray();
-            text = (response.hasHeader() ? "header " : "no header ") + response.getVersion() + " left "
-                    + response.getRemainingBytes();
+            text = response.getVersion() + " left " + response.getRemainingBytes();
         }
         assertThat(last).hasSize(DIGEST_BYTES);
         return text + " digest " + Arrays.equals(last, digest.digest());

@@ -78,11 +78,22 @@ class GatewayTest {
     }
 
     @Test
-    void shouldCloseConnectionsWithoutABackend() throws IOException {
-        try (ProxyProcess gateway = gateway("--endpoints=127.0.0.1:" + Ports.next());
+    void shouldCloseConnectionsOnlyWhileNoBackendListens() throws IOException {
+        int later = Ports.next();
+        try (ProxyProcess gateway = gateway("--endpoints=127.0.0.1:" + later);
                 Socket client = new Socket("127.0.0.1", gateway.port())) {
             client.setSoTimeout((int) LIMIT.toMillis());
             assertThat(client.getInputStream().read()).isEqualTo(-1);
+
+            try (ServerSocket back = new ServerSocket(later, 50, InetAddress.getLoopbackAddress());
+                    Socket next = new Socket("127.0.0.1", gateway.port())) {
+                // The retry delay is a minute.
+                back.setSoTimeout(20_000);
+                next.getOutputStream().write(7);
+                try (Socket forwarded = back.accept()) {
+                    assertThat(forwarded.getInputStream().read()).isEqualTo(7);
+                }
+            }
         }
     }
 

@@ -241,7 +241,7 @@ class GrpcProxyCallsTest {
     private static String shown(Message message) {
         return CallTranscript.text(message)
                 .replaceAll("cluster_id: -?[0-9]+ ?", "")
-                .replaceAll("member_id: -?[0-9]+ ?", "")
+                .replaceAll("(member|leader)_id: -?[0-9]+ ?", "")
                 // The proxies generate some headers themselves, without all values.
                 .replaceAll("raft_term: [0-9]+ ?", "")
                 .replaceAll("TTL: 5[0-9]\\b", "TTL: " + TTL_SECONDS)

@@ -144,7 +144,7 @@ final class Soak implements AutoCloseable {
             case TERMINATE ->
                 assertThat(mortal.terminate(SoakCluster.LIMIT))
                         .as(mortal::logTail)
-                        .isEqualTo(143);
+                        .isZero();
             case PAUSE -> members.process(member).signal("STOP");
             case ISOLATE -> members.network.isolate(member);
             case CUT_ONE_WAY -> members.network.cut(member, other);

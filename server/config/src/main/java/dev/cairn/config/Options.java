@@ -562,8 +562,8 @@ final class Options {
             "auto-join",
             "false",
             Section.OPERATIONS,
-            "With an empty data directory, join the cluster that the peers in --initial-cluster run, or found it if"
-                    + " all of them are empty. Implies --auto-repair and --repair-empty-data-dir.");
+            "With an empty data directory, join the cluster that the peers in --initial-cluster run, or bootstrap it"
+                    + " if all of them are empty. Implies --auto-repair and --repair-empty-data-dir.");
     static final Option<String> INITIAL_ROOT_PASSWORD_FILE = string(
             "initial-root-password-file",
             "",

@@ -105,8 +105,10 @@ public final class EndpointResolver extends NameResolverProvider {
      */
     public NettyChannelBuilder channel(EventLoops loops) {
         NettyChannelBuilder builder = channel().eventLoopGroup(loops.group());
+        // Netty would warn of the keep-alive option that gRPC sets for all sockets.
         return unix
                 ? builder.channelType(loops.unixClient(), DomainSocketAddress.class)
+                        .withOption(ChannelOption.SO_KEEPALIVE, null)
                 : builder.channelType(loops.tcpClient(), InetSocketAddress.class)
                         .withOption(ChannelOption.SO_REUSEADDR, true);
     }
