@@ -36,6 +36,7 @@
     <module>lease</module>
     <module>watch</module>
     <module>auth</module>
+    <module>server/serving</module>
     <module>server/http2</module>
     <module>server/config</module>
     <module>server/fixtures</module>
@@ -237,6 +238,11 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-auth</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-serving</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -63,7 +63,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-http2</artifactId>
+      <artifactId>cairn-serving</artifactId>
     </dependency>
     <dependency>
       <groupId>com.github.jnr</groupId>

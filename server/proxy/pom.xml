@@ -35,7 +35,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-http2</artifactId>
+      <artifactId>cairn-serving</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -39,7 +39,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-http2</artifactId>
+      <artifactId>cairn-serving</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

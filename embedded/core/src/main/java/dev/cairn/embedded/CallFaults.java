@@ -1,7 +1,7 @@
 package dev.cairn.embedded;
 
-import dev.cairn.http2.WireMessage;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.serving.WireMessage;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.calls.CuttableStreams;
 import io.grpc.Context;

@@ -2,11 +2,11 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.OverloadListener;
-import dev.cairn.http2.PortMemory;
-import dev.cairn.http2.RequestReservation;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.OverloadListener;
+import dev.cairn.serving.PortMemory;
+import dev.cairn.serving.RequestReservation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,7 +33,7 @@ final class AdmissionScenario {
         List<ConnectionMemory> connections = new ArrayList<>();
         for (int i = 0; i < CONNECTIONS; i++) {
             loops.add(schedule.newLoop("loop-" + i));
-            connections.add(port.open(null, loops.get(i), check -> {}, () -> {}));
+            connections.add(ConnectionMemory.open(port, null, loops.get(i), check -> {}, () -> {}));
         }
         long idleBytes = port.bytesTaken();
         for (int i = 0; i < REQUESTS; i++) {

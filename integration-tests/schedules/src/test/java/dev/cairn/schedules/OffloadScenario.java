@@ -2,7 +2,7 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.http2.OffloadedTask;
+import dev.cairn.serving.OffloadedTask;
 import dev.cairn.threads.FairExecutor;
 import java.util.ArrayList;
 import java.util.List;

@@ -130,7 +130,7 @@ enum PlantedRace {
             Scenario.OFFLOAD,
             "calls that ended",
             new Edit(
-                    "server/http2/src/main/java/dev/cairn/http2/OffloadedTask.java",
+                    "server/serving/src/main/java/dev/cairn/serving/OffloadedTask.java",
                     "() -> finish(outcome)",
                     "() -> queued.continuation().accept(outcome)")),
     /** A request that another event loop has granted continues although it was cancelled in between. */
@@ -138,7 +138,7 @@ enum PlantedRace {
             Scenario.ADMISSION,
             "requests that ended",
             new Edit(
-                    "server/http2/src/main/java/dev/cairn/http2/RequestReservation.java",
+                    "server/serving/src/main/java/dev/cairn/serving/RequestReservation.java",
                     "if (state == State.WAITING) {",
                     "if (true) {")),
     /** A read that is cancelled just after it has begun to wait keeps its ticket. */

@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.FullSocket;
+import dev.cairn.serving.Holding;
 import io.grpc.Attributes;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;

@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.Holding;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 
@@ -8,9 +10,6 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
  * the flow control of the response. Confined to the connection's event loop.
  */
 abstract class ConnectionStream {
-    /** The memory of a stream and its call, without the response. */
-    static final int STREAM_BYTES = 2048;
-
     final GrpcConnection connection;
     final int id;
     private final long contentLength;

@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.SocketIntake;
 import io.grpc.Attributes;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.Channel;

@@ -1,6 +1,7 @@
 package dev.cairn.http2;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.serving.PortMemory;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.HandlerRegistry;

@@ -1,5 +1,8 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.Holding;
+import dev.cairn.serving.ServedCall;
+import dev.cairn.serving.WireMessage;
 import io.grpc.Context;
 import io.grpc.Drainable;
 import io.grpc.Metadata;

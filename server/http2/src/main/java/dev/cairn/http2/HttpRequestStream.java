@@ -1,5 +1,8 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.BodyBuffer;
+import dev.cairn.serving.Holding;
+import dev.cairn.serving.PortMemory;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
@@ -224,7 +227,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     }
 
     private long countOf(int partBytes) {
-        return STREAM_BYTES + connection.memory.countOfResponse(partBytes);
+        return PortMemory.STREAM_BYTES + connection.memory.countOfResponse(partBytes);
     }
 
     @Override

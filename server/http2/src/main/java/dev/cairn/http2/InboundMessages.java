@@ -1,5 +1,11 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.DenseRequests;
+import dev.cairn.serving.Holding;
+import dev.cairn.serving.OffloadedTask;
+import dev.cairn.serving.PortMemory;
+import dev.cairn.serving.RequestReservation;
+import dev.cairn.serving.ServedCall;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -161,7 +167,7 @@ final class InboundMessages {
                 return null;
             }
             releaseMessage();
-            if (reader.length() > ConnectionStream.STREAM_BYTES) {
+            if (reader.length() > PortMemory.STREAM_BYTES) {
                 receiving = connection.memory.toReceive();
                 if (!receiving.request(reader.length(), this::onGranted)) {
                     awaitMemory();
@@ -191,7 +197,7 @@ final class InboundMessages {
         long objects = countObjects(message, bytes);
         boolean dense = objects > DenseRequests.INLINE_FIELDS_MAX;
         long addedBytes = (reader.isCompressed() ? bytes : 0) + objects * DenseRequests.COUNTED_OBJECT_BYTES;
-        if ((single || dense) && addedBytes > ConnectionStream.STREAM_BYTES && decoding == null) {
+        if ((single || dense) && addedBytes > PortMemory.STREAM_BYTES && decoding == null) {
             if (!connection.memory.fitsAlone(addedBytes)) {
                 throw PortMemory.NO_ROOM.asRuntimeException();
             }

@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.FullSocket;
+import dev.cairn.serving.SocketIntake;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;

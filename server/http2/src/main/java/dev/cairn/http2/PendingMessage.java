@@ -1,5 +1,9 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.PortMemory;
+import dev.cairn.serving.ResponseCharge;
+import dev.cairn.serving.WireMessage;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.io.EOFException;
 import java.io.IOException;
@@ -36,7 +40,7 @@ final class PendingMessage {
     static PendingMessage of(InputStream message, int length, boolean singleResponse, ConnectionMemory memory) {
         ResponseCharge charge = ResponseCharge.begin(message, length, memory);
         // A single response keeps its call.
-        long ofCall = singleResponse ? ConnectionStream.STREAM_BYTES : 0;
+        long ofCall = singleResponse ? PortMemory.STREAM_BYTES : 0;
         return new PendingMessage(message, length, ofCall + charge.ownBytes(), charge.sharedBytes(), charge.end());
     }
 

@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.PortMemory;
 import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 
@@ -14,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * of the connection arrives under the old setting.
  */
 final class ReceiveWindows {
-    static final int CONNECTION_BYTES = 1 << 20;
+    static final int CONNECTION_BYTES = PortMemory.WINDOW_BYTES;
 
     /** The default of the protocol. Clients that cannot split a request rely on it. */
     static final int STREAM_BYTES = Http2.INITIAL_WINDOW;

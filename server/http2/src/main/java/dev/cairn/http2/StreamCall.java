@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ServedCall;
+import dev.cairn.serving.WireMessage;
 import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.KnownLength;

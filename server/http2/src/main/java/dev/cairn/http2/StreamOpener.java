@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.Holding;
+import dev.cairn.serving.PortMemory;
 import io.grpc.Context;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
@@ -30,7 +32,7 @@ final class StreamOpener {
                     id, Http2.REFUSED_STREAM, "maximum number of concurrent streams exceeded");
         }
         Holding held = connection.memory.longLived();
-        if (!held.tryResize(ConnectionStream.STREAM_BYTES + checkedBytes(id, decoded))) {
+        if (!held.tryResize(PortMemory.STREAM_BYTES + checkedBytes(id, decoded))) {
             connection.out.refuse(
                     id,
                     endsStream,
@@ -94,7 +96,8 @@ final class StreamOpener {
         }
         Compression compression = null;
         if (head.encoding() != null && !"identity".equals(head.encoding())) {
-            compression = Compression.of(head.encoding(), owner.memory().responses.account);
+            compression = Compression.of(
+                    head.encoding(), connection.memory.responseLanes().account());
             if (compression == null) {
                 connection.out.refuse(
                         id,

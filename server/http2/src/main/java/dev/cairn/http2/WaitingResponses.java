@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.FullSocket;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -6,10 +6,9 @@
  * {@code dev.cairn.it.conformance}).
  *
  * <p>Read first: {@link dev.cairn.http2.GrpcConnection} (one connection, and the map of its parts), then
- * {@link dev.cairn.http2.ServedCall} (the life cycle of a call), {@link dev.cairn.http2.GrpcStream} (the stream of one
- * call), {@link dev.cairn.http2.StreamCall} (the service's side of a call) and {@link dev.cairn.http2.GrpcConnections}
- * (all connections of a port, and how they end).
- * {@link dev.cairn.http2.PortMemory} bounds what clients make the server hold, over HTTP/1 too.
+ * {@link dev.cairn.http2.GrpcStream} (the stream of one call), {@link dev.cairn.http2.StreamCall} (the service's side
+ * of a call) and {@link dev.cairn.http2.GrpcConnections} (all connections of a port, and how they end). The life cycle
+ * of a call and the bounds on memory are the same for all protocols, and are in {@link dev.cairn.serving}.
  *
  * <p>The protocols are RFC 9113 (HTTP/2), RFC 7541 (header compression, with Netty's decoder) and "gRPC over HTTP2".
  * The cost per call is low because each connection is handled on its event loop only, responses from other threads wait

@@ -3,6 +3,8 @@ package dev.cairn.http2;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.serving.OverloadListener;
+import dev.cairn.serving.PortMemory;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Context;

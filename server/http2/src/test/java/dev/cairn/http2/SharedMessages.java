@@ -3,6 +3,7 @@ package dev.cairn.http2;
 import com.google.protobuf.Empty;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.memory.ResponseReservation;
+import dev.cairn.serving.WireMessage;
 import io.grpc.MethodDescriptor;
 import java.io.InputStream;
 import java.util.List;

@@ -2,7 +2,6 @@ package dev.cairn.server;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.fixtures.ReferencePage;
-import dev.cairn.http2.PortMemory;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
@@ -14,6 +13,7 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.serving.PortMemory;
 import dev.cairn.watch.WatchStream;
 import java.math.BigDecimal;
 import java.math.MathContext;

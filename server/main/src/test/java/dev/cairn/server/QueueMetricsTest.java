@@ -3,15 +3,15 @@ package dev.cairn.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.OverloadListener;
-import dev.cairn.http2.PortMemory;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.OverloadListener;
+import dev.cairn.serving.PortMemory;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ class QueueMetricsTest {
     }
 
     private ConnectionMemory connect(Runnable disconnect) {
-        return port.open(null, Runnable::run, check -> {}, disconnect);
+        return ConnectionMemory.open(port, null, Runnable::run, check -> {}, disconnect);
     }
 
     @Test

@@ -1,9 +1,9 @@
 package dev.cairn.rpc;
 
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.MessageReserver;
 import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.memory.ResponseLanes;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.MessageReserver;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.gateway.HttpOrigin;
 import io.grpc.Attributes;

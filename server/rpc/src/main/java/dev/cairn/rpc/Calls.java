@@ -1,9 +1,9 @@
 package dev.cairn.rpc;
 
-import dev.cairn.http2.OffloadedTask;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.Completion;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.serving.OffloadedTask;
+import dev.cairn.serving.WireMessage;
 import dev.cairn.threads.FairExecutor;
 import dev.cairn.threads.OutOfMemory;
 import io.grpc.Context;

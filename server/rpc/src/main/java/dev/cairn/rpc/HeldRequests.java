@@ -1,9 +1,9 @@
 package dev.cairn.rpc;
 
-import dev.cairn.http2.RequestHolders;
-import dev.cairn.http2.ServedCall;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.ReadGate;
+import dev.cairn.serving.RequestHolders;
+import dev.cairn.serving.ServedCall;
 
 /**
  * Makes the member's core a holder of the current call's request while it has a completion of that call. Requests get

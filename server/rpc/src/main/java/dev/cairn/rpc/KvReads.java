@@ -2,7 +2,6 @@ package dev.cairn.rpc;
 
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
@@ -15,6 +14,7 @@ import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.serving.WireMessage;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;

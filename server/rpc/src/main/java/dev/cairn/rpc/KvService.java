@@ -1,6 +1,5 @@
 package dev.cairn.rpc;
 
-import dev.cairn.http2.WireMessage;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
@@ -17,6 +16,7 @@ import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.serving.WireMessage;
 import dev.cairn.threads.FairExecutor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;

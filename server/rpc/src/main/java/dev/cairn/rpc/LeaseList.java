@@ -2,7 +2,6 @@ package dev.cairn.rpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.lease.Lessor;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
@@ -11,6 +10,7 @@ import dev.cairn.proto.etcdserverpb.LeaseLeasesRequest;
 import dev.cairn.proto.etcdserverpb.LeaseLeasesResponse;
 import dev.cairn.proto.etcdserverpb.LeaseStatus;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
+import dev.cairn.serving.WireMessage;
 import io.grpc.MethodDescriptor;
 import java.util.AbstractList;
 

@@ -2,7 +2,6 @@ package dev.cairn.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
@@ -11,6 +10,7 @@ import dev.cairn.mvcc.range.RangeReader;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.serving.WireMessage;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.function.BooleanSupplier;

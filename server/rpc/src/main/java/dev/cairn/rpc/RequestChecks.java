@@ -1,7 +1,6 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.http2.DenseRequests;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.Compare;
@@ -10,6 +9,7 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.serving.DenseRequests;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

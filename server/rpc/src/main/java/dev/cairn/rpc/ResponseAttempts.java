@@ -1,11 +1,11 @@
 package dev.cairn.rpc;
 
-import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.memory.MemoryQueue.Ticket;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.serving.WireMessage;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;

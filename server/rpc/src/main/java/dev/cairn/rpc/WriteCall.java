@@ -1,11 +1,11 @@
 package dev.cairn.rpc;
 
-import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.memory.MemoryQueue.Ticket;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.mvcc.range.StoreResponse;
+import dev.cairn.serving.WireMessage;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
@@ -20,6 +19,7 @@ import dev.cairn.proto.etcdserverpb.RangeRequest.SortOrder;
 import dev.cairn.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.serving.WireMessage;
 import dev.cairn.testing.Seed;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;

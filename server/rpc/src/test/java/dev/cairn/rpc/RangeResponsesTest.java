@@ -3,13 +3,13 @@ package dev.cairn.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.mvccpb.KeyValue;
+import dev.cairn.serving.WireMessage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

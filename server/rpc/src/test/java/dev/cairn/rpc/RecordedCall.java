@@ -2,7 +2,7 @@ package dev.cairn.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.http2.WireMessage;
+import dev.cairn.serving.WireMessage;
 import dev.cairn.transport.calls.CallAttributes;
 import io.grpc.Attributes;
 import io.grpc.Metadata;

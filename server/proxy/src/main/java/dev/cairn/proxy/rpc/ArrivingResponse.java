@@ -3,10 +3,10 @@ package dev.cairn.proxy.rpc;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.MemoryQueue.Ticket;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
+import dev.cairn.serving.WireMessage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

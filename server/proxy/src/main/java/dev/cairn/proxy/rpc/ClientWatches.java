@@ -2,8 +2,6 @@ package dev.cairn.proxy.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import dev.cairn.http2.MessageReserver;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -12,6 +10,8 @@ import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
+import dev.cairn.serving.MessageReserver;
+import dev.cairn.serving.WireMessage;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;

@@ -1,7 +1,6 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
@@ -11,6 +10,7 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeStreamResponse;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
+import dev.cairn.serving.WireMessage;
 import dev.cairn.telemetry.metrics.ProxyMetrics;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;

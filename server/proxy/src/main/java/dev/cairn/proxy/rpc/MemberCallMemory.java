@@ -1,7 +1,7 @@
 package dev.cairn.proxy.rpc;
 
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.Holding;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.Holding;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

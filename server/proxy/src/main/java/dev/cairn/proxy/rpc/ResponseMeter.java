@@ -1,14 +1,14 @@
 package dev.cairn.proxy.rpc;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryQueue;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.WireMessage;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

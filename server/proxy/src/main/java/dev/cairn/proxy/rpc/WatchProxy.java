@@ -1,12 +1,12 @@
 package dev.cairn.proxy.rpc;
 
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.MessageReserver;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.MessageReserver;
+import dev.cairn.serving.WireMessage;
 import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;

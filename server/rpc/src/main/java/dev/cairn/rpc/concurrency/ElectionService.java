@@ -1,7 +1,5 @@
 package dev.cairn.rpc.concurrency;
 
-import dev.cairn.http2.MessageReserver;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
@@ -19,6 +17,8 @@ import dev.cairn.proto.v3electionpb.ResignRequest;
 import dev.cairn.proto.v3electionpb.ResignResponse;
 import dev.cairn.rpc.Caller;
 import dev.cairn.rpc.ServiceDefinitions;
+import dev.cairn.serving.MessageReserver;
+import dev.cairn.serving.WireMessage;
 import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;

@@ -1,7 +1,7 @@
 package dev.cairn.transport.calls;
 
-import dev.cairn.http2.OverloadListener;
 import dev.cairn.incident.Incident;
+import dev.cairn.serving.OverloadListener;
 import dev.cairn.threads.ThreadOwner;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.cairn.transport.calls;
 
-import dev.cairn.http2.PortMemory;
+import dev.cairn.serving.PortMemory;
 
 /**
  * The limits beyond which the decoding of a single request could never fit. Two bytes of a message can become an object

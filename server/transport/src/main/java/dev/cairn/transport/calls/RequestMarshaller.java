@@ -6,7 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
-import dev.cairn.http2.DenseRequests;
+import dev.cairn.serving.DenseRequests;
 import dev.cairn.threads.FairExecutor;
 import io.grpc.HasByteBuffer;
 import io.grpc.MethodDescriptor.Marshaller;

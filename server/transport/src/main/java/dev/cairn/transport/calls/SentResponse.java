@@ -1,6 +1,6 @@
 package dev.cairn.transport.calls;
 
-import dev.cairn.http2.WireMessage;
+import dev.cairn.serving.WireMessage;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.IOException;

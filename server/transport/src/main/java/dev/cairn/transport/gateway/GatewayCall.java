@@ -1,11 +1,11 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.ResponseCharge;
-import dev.cairn.http2.ServedCall;
-import dev.cairn.http2.WireMessage;
 import dev.cairn.memory.ResponseReservation;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.ResponseCharge;
+import dev.cairn.serving.ServedCall;
+import dev.cairn.serving.WireMessage;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.http.HttpConnection;
 import io.grpc.Attributes;

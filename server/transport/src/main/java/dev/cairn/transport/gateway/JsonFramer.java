@@ -1,6 +1,6 @@
 package dev.cairn.transport.gateway;
 
-import dev.cairn.http2.DenseRequests;
+import dev.cairn.serving.DenseRequests;
 import dev.cairn.transport.calls.RequestLimits;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

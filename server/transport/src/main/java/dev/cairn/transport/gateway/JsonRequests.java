@@ -1,12 +1,12 @@
 package dev.cairn.transport.gateway;
 
 import com.google.protobuf.Message;
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.Holding;
-import dev.cairn.http2.OffloadedTask;
-import dev.cairn.http2.OffloadedTask.CheckedSupplier;
-import dev.cairn.http2.PortMemory;
-import dev.cairn.http2.RequestReservation;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.Holding;
+import dev.cairn.serving.OffloadedTask;
+import dev.cairn.serving.OffloadedTask.CheckedSupplier;
+import dev.cairn.serving.PortMemory;
+import dev.cairn.serving.RequestReservation;
 import dev.cairn.threads.FairExecutor;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.calls.RequestLimits;

@@ -1,6 +1,6 @@
 package dev.cairn.transport.http;
 
-import dev.cairn.http2.ConnectionMemory;
+import dev.cairn.serving.ConnectionMemory;
 import java.net.SocketAddress;
 import java.util.concurrent.ScheduledExecutorService;
 import javax.net.ssl.SSLSession;

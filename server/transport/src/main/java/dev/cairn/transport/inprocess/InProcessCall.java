@@ -1,6 +1,6 @@
 package dev.cairn.transport.inprocess;
 
-import dev.cairn.http2.ServedCall;
+import dev.cairn.serving.ServedCall;
 import dev.cairn.transport.calls.CallAttributes;
 import dev.cairn.transport.calls.SentResponse;
 import io.grpc.Attributes;

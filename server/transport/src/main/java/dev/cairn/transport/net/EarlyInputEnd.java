@@ -1,6 +1,6 @@
 package dev.cairn.transport.net;
 
-import dev.cairn.http2.EpollInterest;
+import dev.cairn.serving.EpollInterest;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;

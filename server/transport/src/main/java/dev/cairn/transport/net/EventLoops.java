@@ -219,7 +219,7 @@ public final class EventLoops implements AutoCloseable {
         return names;
     }
 
-    /** Decodes and checks {@linkplain dev.cairn.http2.DenseRequests dense requests}, for each connection in turn. */
+    /** Decodes and checks {@linkplain dev.cairn.serving.DenseRequests dense requests}, for each connection in turn. */
     public FairExecutor decoders() {
         return decoders;
     }

@@ -1,8 +1,8 @@
 package dev.cairn.transport.net;
 
-import dev.cairn.http2.BodyBuffer;
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.Holding;
+import dev.cairn.serving.BodyBuffer;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.Holding;
 import dev.cairn.transport.http.HttpResponse;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;

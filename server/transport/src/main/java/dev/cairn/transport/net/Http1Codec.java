@@ -1,7 +1,7 @@
 package dev.cairn.transport.net;
 
-import dev.cairn.http2.Holding;
-import dev.cairn.http2.PortMemory;
+import dev.cairn.serving.Holding;
+import dev.cairn.serving.PortMemory;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.CombinedChannelDuplexHandler;

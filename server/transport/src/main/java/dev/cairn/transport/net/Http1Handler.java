@@ -1,10 +1,10 @@
 package dev.cairn.transport.net;
 
-import dev.cairn.http2.ConnectionMemory;
-import dev.cairn.http2.FullSocket;
-import dev.cairn.http2.Holding;
-import dev.cairn.http2.PortMemory;
-import dev.cairn.http2.SocketIntake;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.FullSocket;
+import dev.cairn.serving.Holding;
+import dev.cairn.serving.PortMemory;
+import dev.cairn.serving.SocketIntake;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;

@@ -1,7 +1,7 @@
 package dev.cairn.transport.net;
 
-import dev.cairn.http2.ConnectionMemory;
 import dev.cairn.http2.HttpRequestHandler;
+import dev.cairn.serving.ConnectionMemory;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;

@@ -1,9 +1,9 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.config.EtcdUrl;
-import dev.cairn.http2.PortMemory;
 import dev.cairn.incident.Incident;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.serving.PortMemory;
 import dev.cairn.transport.calls.OverloadIncidents;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;

@@ -1,8 +1,8 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.config.EtcdUrl;
-import dev.cairn.http2.PortMemory;
-import dev.cairn.http2.SocketIntake;
+import dev.cairn.serving.PortMemory;
+import dev.cairn.serving.SocketIntake;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;

@@ -4,7 +4,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.http2.GrpcConnections;
 import dev.cairn.http2.GrpcSettings;
 import dev.cairn.http2.HttpRequestHandler;
-import dev.cairn.http2.PortMemory;
+import dev.cairn.serving.PortMemory;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.HandlerRegistry;

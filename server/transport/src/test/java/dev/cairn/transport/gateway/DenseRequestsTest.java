@@ -7,12 +7,13 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
-import dev.cairn.http2.DenseRequests;
-import dev.cairn.http2.RequestReservation;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.DenseRequests;
+import dev.cairn.serving.RequestReservation;
 import dev.cairn.testing.Ports;
 import dev.cairn.transport.net.ClientPort;
 import dev.cairn.transport.net.EventLoops;
@@ -183,8 +184,8 @@ class DenseRequestsTest {
     }
 
     private RequestReservation takeRoomForDecoding() {
-        RequestReservation blocker =
-                port.memory().open(null, Runnable::run, check -> {}, () -> {}).toDecode();
+        RequestReservation blocker = ConnectionMemory.open(port.memory(), null, Runnable::run, check -> {}, () -> {})
+                .toDecode();
         assertThat(blocker.request(port.memory().requestBytesMax() / 2, () -> {}))
                 .isTrue();
         return blocker;

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryQueue;
@@ -16,9 +16,9 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one connection holds of its {@link PortMemory}. While others lack room, it closes a connection that holds long
- * requests or responses and stalls or trickles. Confined to the connection's event loop, except where a method says
- * otherwise.
+ * What one connection holds of its {@link PortMemory}. While it holds long requests or responses, its progress is
+ * checked each second, and the {@link StallDetector} decides whether it is closed. Confined to the connection's event
+ * loop, except where a method says otherwise.
  */
 public final class ConnectionMemory {
     /** Call attribute: the memory of the connection on which the call arrived. */
@@ -27,35 +27,11 @@ public final class ConnectionMemory {
     /** The end of a call whose response found no memory. The request may have taken effect, which this leaves open. */
     public static final Status RESPONSE_DROPPED = Status.INTERNAL.withDescription("client does not take the response");
 
-    /** The interval of the checks for stalls. Counting them keeps a pause of this process from harming a client. */
-    static final long CHECK_MILLIS = 1000;
+    /** The interval of the checks for stalls. */
+    public static final long CHECK_MILLIS = 1000;
 
-    /** A client that has taken nothing of a response for more checks has stopped reading. */
-    static final int READER_CHECKS = 3;
-
-    /** The same for responses with tickets. These only make others wait, so a pause of their client may be longer. */
-    private static final int TICKETED_READER_CHECKS = 10;
-
-    /** A client that owes a part of a request, and makes no progress for more checks, has stalled. */
-    static final int SENDER_CHECKS = 4;
-
-    /** The same for a complete request that lasts, but has no room among the long-lived data. */
-    static final int HOLDER_CHECKS = 30;
-
-    /** Less traffic between two checks is no progress. One full TCP segment is more. */
-    static final int PROGRESS_BYTES = 512;
-
-    /** The rate of a client is measured over this many checks, during all of which another one has waited for room. */
-    static final int RATE_CHECKS = 10;
-
-    /** A client trickles if its rate would not move the bytes of its tickets within this many checks. */
-    private static final int COMPLETION_CHECKS = 60;
-
-    /** This much traffic between two checks is no trickle, however much a burst on a slow link has reserved. */
-    static final int SUFFICIENT_BYTES = 32 << 10;
-
-    /** A client can send one window before it learns that it must wait, and a buffer takes up to twice its content. */
-    private static final int PROMISED_BYTES = 2 * ReceiveWindows.CONNECTION_BYTES;
+    /** Flow control has promised room for one window, and a buffer takes up to twice its content. */
+    private static final int PROMISED_BYTES = 2 * PortMemory.WINDOW_BYTES;
 
     private final PortMemory port;
     private final @Nullable SocketAddress client;
@@ -69,28 +45,25 @@ public final class ConnectionMemory {
     private final MemoryQueue.Lane receiving;
     private final MemoryQueue.Lane decoding;
     private final ResponseLanes responding;
+    private final StallDetector stalls = new StallDetector();
 
     /** The reservations that have a ticket, granted or not. */
     private final Set<RequestReservation> ticketed = new HashSet<>();
 
-    /** The holdings of what is still arriving. */
+    /** The bytes of incomplete frames and requests, which wait for the client. */
     private long arrivingBytes;
 
-    /** The holdings of what waits for the server. */
+    /** The bytes of requests that wait for the server. */
     private long bufferedBytes;
 
     /** The part of the waiting responses that belongs to calls with one response. It does not count against streams. */
     private volatile long singleResponseBytes;
 
     private boolean socketFull;
-    private long trafficBytes;
-    private int idleChecks;
-    private long ratedBytes;
-    private int ratedChecks;
     private boolean checkScheduled;
     private volatile boolean closed;
 
-    ConnectionMemory(
+    private ConnectionMemory(
             PortMemory port, @Nullable SocketAddress client, Executor eventLoop, Executor timer, Runnable disconnect) {
         this.port = port;
         this.client = client;
@@ -107,9 +80,26 @@ public final class ConnectionMemory {
         responses = port.responses.open(evict);
     }
 
+    /**
+     * Counts a new connection.
+     *
+     * @param timer runs a task on the event loop after {@link #CHECK_MILLIS}
+     * @param disconnect closes the connection, at once if there are too many; called on any thread
+     */
+    public static ConnectionMemory open(
+            PortMemory port, @Nullable SocketAddress client, Executor eventLoop, Executor timer, Runnable disconnect) {
+        ConnectionMemory memory = new ConnectionMemory(port, client, eventLoop, timer, disconnect);
+        if (port.hasTooManyConnections()) {
+            memory.evict();
+        } else {
+            memory.longLived().resize(PortMemory.CONNECTION_BYTES);
+        }
+        return memory;
+    }
+
     /** For a caller that no port has accepted. It never waits, and nothing is refused. */
     public static ConnectionMemory unlimited() {
-        return PortMemory.unlimited().open(null, Runnable::run, check -> {}, () -> {});
+        return open(PortMemory.unlimited(), null, Runnable::run, check -> {}, () -> {});
     }
 
     public PortMemory port() {
@@ -233,12 +223,12 @@ public final class ConnectionMemory {
     }
 
     /**
-     * The time for which the client had to wait is not held against it. The only ticket is granted even if the account
-     * is full, so other connections may have to make room.
+     * The time for which the client had to wait is not held against it. The queue grants a sole ticket even if the
+     * account is full, so other connections may have to make room.
      */
     void onGranted() {
         port.requests.enforceLimit();
-        idleChecks = 0;
+        stalls.restartIdleCount();
         scheduleCheck();
     }
 
@@ -263,7 +253,7 @@ public final class ConnectionMemory {
 
     /** The client has sent these bytes, or taken them. */
     void onTraffic(int bytes) {
-        trafficBytes += bytes;
+        stalls.onTraffic(bytes);
     }
 
     void onSocketFull(boolean full) {
@@ -285,21 +275,22 @@ public final class ConnectionMemory {
         List.copyOf(ticketed).forEach(RequestReservation::onCheck);
         boolean owes =
                 arrivingBytes > FairShares.LIGHT_BYTES || ticketed.stream().anyMatch(RequestReservation::awaitsClient);
-        boolean holdsRequests = owes || receiving.grantedBytes() + decoding.grantedBytes() > 0;
-        if (closed || (!holdsRequests && responding.grantedBytes() == 0)) {
-            idleChecks = 0;
-            restartRate();
-            return;
-        }
-        boolean idle = holdsRequests && trafficBytes < PROGRESS_BYTES && (owes || !responding.isKeptWaiting());
-        idleChecks = idle ? idleChecks + 1 : 0;
-        boolean trickles = checkRate(bytesInTheWay(owes));
-        trafficBytes = 0;
-        if (trickles || (port.lacksRoomForRequests() && idleChecks > (owes ? SENDER_CHECKS : HOLDER_CHECKS))) {
+        boolean holdsRequests = receiving.grantedBytes() + decoding.grantedBytes() > 0;
+        if (closed || (!owes && !holdsRequests && responding.grantedBytes() == 0)) {
+            stalls.reset();
+        } else if (stalls.check(role(owes, holdsRequests), port.lacksRoomForRequests(), bytesInTheWay(owes))) {
             evict();
         } else {
             scheduleCheck();
         }
+    }
+
+    /** A client is not to blame for requests whose responses wait for the memory of other connections. */
+    private StallDetector.Role role(boolean owes, boolean holdsRequests) {
+        if (owes) {
+            return StallDetector.Role.SENDER;
+        }
+        return holdsRequests && !responding.isKeptWaiting() ? StallDetector.Role.HOLDER : StallDetector.Role.NONE;
     }
 
     /** The bytes of tickets that wait for this client, while other connections wait for such tickets. */
@@ -309,40 +300,20 @@ public final class ConnectionMemory {
                 + (hasUnread && port.keepsResponseWaiting() ? responding.grantedBytes() : 0);
     }
 
-    /** Returns whether the client keeps others waiting because it sends or reads too slowly. */
-    private boolean checkRate(long bytesInTheWay) {
-        if (bytesInTheWay == 0) {
-            restartRate();
-            return false;
-        }
-        ratedBytes += trafficBytes;
-        if (++ratedChecks < RATE_CHECKS) {
-            return false;
-        }
-        long bytesPerCheck = ratedBytes / RATE_CHECKS;
-        restartRate();
-        return bytesPerCheck < Math.min(SUFFICIENT_BYTES, bytesInTheWay / COMPLETION_CHECKS);
-    }
-
-    private void restartRate() {
-        ratedBytes = 0;
-        ratedChecks = 0;
-    }
-
     // Responses
 
-    /** What a response counts that takes this much memory. */
-    long countOfResponse(long bytes) {
+    /** Returns the bytes that are counted for a response that takes this much memory. */
+    public long countOfResponse(long bytes) {
         return ResponseReservation.countOfBuffers(port.responses.account, bytes);
     }
 
     /** Whether the connection should send what it holds before its streams add more. Thread-safe. */
-    boolean holdsBackStreams() {
+    public boolean holdsBackStreams() {
         return responses.isFull(FillLevel.ORDINARY, singleResponseBytes);
     }
 
-    /** Whether it should do so before it starts a call. */
-    boolean holdsBackCalls() {
+    /** Whether the connection should send what it holds before it starts another call. */
+    public boolean holdsBackCalls() {
         return responses.isFull(FillLevel.ALL, 0);
     }
 
@@ -362,17 +333,17 @@ public final class ConnectionMemory {
         return true;
     }
 
-    boolean hasStoppedReading(int checksWithoutReading) {
-        return checksWithoutReading > (responding.grantedBytes() > 0 ? TICKETED_READER_CHECKS : READER_CHECKS);
+    public boolean hasStoppedReading(int checksWithoutReading) {
+        return StallDetector.hasStoppedReading(checksWithoutReading, responding.grantedBytes() > 0);
     }
 
     /**
      * Counts more bytes for a client that has stopped reading. Returns false if it must be dropped instead.
      *
-     * @param ticketed whether the response has a ticket. A client may read its streams one after the other, so that of
-     *     a stream must not keep the others of its connection waiting
+     * @param ticketed whether the response has a ticket. A client may read its streams one after the other, so the
+     *     ticket of an unread stream must not keep the other streams of its connection waiting
      */
-    boolean keepUnread(long moreBytes, boolean single, boolean ticketed) {
+    public boolean keepUnread(long moreBytes, boolean single, boolean ticketed) {
         if (port.lacksRoomForResponses(moreBytes)
                 || holdsBackStreams()
                 || (ticketed && !single && responding.hasWaiting())) {

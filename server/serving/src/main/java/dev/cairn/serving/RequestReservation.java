@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import dev.cairn.memory.MemoryQueue;
 import org.jspecify.annotations.Nullable;

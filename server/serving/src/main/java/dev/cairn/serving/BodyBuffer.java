@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import dev.cairn.memory.MemoryQueue;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -46,7 +46,7 @@ public final class BodyBuffer {
     }
 
     /** The bytes that have room and have not arrived. */
-    long expectedBytes() {
+    public long expectedBytes() {
         return isReserved() ? lengthMax - length : 0;
     }
 
@@ -77,7 +77,7 @@ public final class BodyBuffer {
 
     private boolean needsReservation(int needed) {
         long known = announced ? lengthMax : needed;
-        return known > MemoryQueue.SHORT_BYTES || (known > ConnectionStream.STREAM_BYTES && memory.isFullOfRequests());
+        return known > MemoryQueue.SHORT_BYTES || (known > PortMemory.STREAM_BYTES && memory.isFullOfRequests());
     }
 
     private void onGranted() {

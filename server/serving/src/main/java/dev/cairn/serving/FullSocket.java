@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -39,7 +39,7 @@ public final class FullSocket extends ChannelInboundHandlerAdapter {
      * many seconds apart. But it sends no data to a client that does not read, and a dead one acknowledges nothing.
      * Only the native transport can tell.
      */
-    static boolean isDraining(Channel channel) {
+    public static boolean isDraining(Channel channel) {
         if (!isFull(channel) || !(channel instanceof EpollSocketChannel socket)) {
             return false;
         }

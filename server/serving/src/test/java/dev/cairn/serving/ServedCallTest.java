@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +7,7 @@ import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
@@ -17,6 +18,14 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class ServedCallTest {
+    private static final MethodDescriptor.Marshaller<byte[]> UNUSED = WireMessage.marshaller(message -> {
+        throw new UnsupportedOperationException();
+    });
+    private static final MethodDescriptor<byte[], byte[]> TALK = MethodDescriptor.newBuilder(UNUSED, UNUSED)
+            .setFullMethodName("test.Echo/Talk")
+            .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+            .build();
+
     private final List<String> events = new ArrayList<>();
     private final Call call = new Call();
 
@@ -24,7 +33,7 @@ class ServedCallTest {
     private final class Call extends ServedCall<byte[], byte[]> {
         Call() {
             super(
-                    ServerMethodDefinition.create(EchoServer.TALK, (started, headers) -> new Service()),
+                    ServerMethodDefinition.create(TALK, (started, headers) -> new Service()),
                     Attributes.EMPTY,
                     Context.ROOT.withCancellation());
             traceWith(new ServerStreamTracer() {

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import java.io.InputStream;
 import java.util.concurrent.Executor;

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
@@ -10,7 +10,6 @@ import io.grpc.Status;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,6 +27,12 @@ public final class PortMemory {
 
     /** The heap that an idle connection takes. */
     public static final int CONNECTION_BYTES = 5 << 10;
+
+    /** The heap that a stream and its call take, without the response. */
+    public static final int STREAM_BYTES = 2048;
+
+    /** The flow-control window of a connection: what a client can send before it learns that it must wait. */
+    public static final int WINDOW_BYTES = 1 << 20;
 
     /** The longest body that the default settings allow. */
     public static final int USUAL_BODY_BYTES = 4 << 20;
@@ -58,7 +63,7 @@ public final class PortMemory {
         return new PortMemory(MemoryPlan.ofHeap(1L << 50), OverloadListener.NONE);
     }
 
-    /** What a body of HTTP counts. */
+    /** Returns the memory that is counted for an HTTP body of this length. */
     public static long countOfBody(long bytes) {
         return bytes > USUAL_BODY_BYTES ? LONG_BODY_COPIES * bytes : bytes;
     }
@@ -78,21 +83,9 @@ public final class PortMemory {
         return requests.account.limit();
     }
 
-    /**
-     * Counts a new connection. Idle connections must leave room for streams.
-     *
-     * @param timer runs a task on the event loop after {@link ConnectionMemory#CHECK_MILLIS}
-     * @param disconnect closes the connection, at once if there are too many; called on any thread
-     */
-    public ConnectionMemory open(
-            @Nullable SocketAddress client, Executor eventLoop, Executor timer, Runnable disconnect) {
-        ConnectionMemory memory = new ConnectionMemory(this, client, eventLoop, timer, disconnect);
-        if ((long) connections.size() * CONNECTION_BYTES > FillLevel.ORDINARY.of(connections.account.capacity())) {
-            memory.evict();
-        } else {
-            memory.longLived().resize(CONNECTION_BYTES);
-        }
-        return memory;
+    /** Idle connections must leave room for streams. */
+    boolean hasTooManyConnections() {
+        return (long) connections.size() * CONNECTION_BYTES > FillLevel.ORDINARY.of(connections.account.capacity());
     }
 
     /** Whether stalled senders are in the way of others. */
@@ -115,8 +108,8 @@ public final class PortMemory {
     }
 
     /**
-     * Whether a response may wait although its account is full. Those with tickets have bounds of their own,
-     * and must not displace one that cannot be built again, such as that of a write.
+     * Whether a response may wait although its account is full. Only what connections hold without tickets counts
+     * here, so that long reads cannot displace a response that cannot be built again, such as that of a write.
      */
     boolean hasSpareRoomForResponse() {
         return responses.heldBytes() < FillLevel.BULK.of(responses.account.reserve());

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import com.google.protobuf.MessageLite;
 import dev.cairn.memory.MemoryQueue.Ticket;

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,7 +34,7 @@ class PortMemoryTest {
     private final List<String> closed = new ArrayList<>();
 
     private ConnectionMemory open(String name) {
-        return memory.open(null, Runnable::run, checks::add, () -> closed.add(name));
+        return ConnectionMemory.open(memory, null, Runnable::run, checks::add, () -> closed.add(name));
     }
 
     private static RequestReservation ask(ConnectionMemory connection, long bytes) {
@@ -78,7 +78,7 @@ class PortMemoryTest {
             fill(open("greedy").buffered());
         }
         assertThat(plan.account(MemoryUse.REQUESTS).used())
-                .isLessThanOrEqualTo(LIMIT + 2L * ReceiveWindows.CONNECTION_BYTES + 5L * FairShares.LIGHT_BYTES);
+                .isLessThanOrEqualTo(LIMIT + 2L * PortMemory.WINDOW_BYTES + 5L * FairShares.LIGHT_BYTES);
         assertThat(ask(open("polite"), LONG).isWaiting()).isFalse();
         assertThat(closed).isEmpty();
     }
@@ -130,7 +130,7 @@ class PortMemoryTest {
         assertThat(waiting.isWaiting()).isFalse();
 
         ask(open("next"), 2 * LONG);
-        pass(ConnectionMemory.SENDER_CHECKS, trickle);
+        pass(StallDetector.SENDER_CHECKS, trickle);
         assertThat(closed).containsExactly("stalled");
     }
 
@@ -141,12 +141,12 @@ class PortMemoryTest {
         ask(slow, 2 * LONG);
         ask(trickling, 2 * LONG);
         Runnable send = () -> {
-            slow.onTraffic(ConnectionMemory.SUFFICIENT_BYTES);
-            trickling.onTraffic(ConnectionMemory.PROGRESS_BYTES);
+            slow.onTraffic(StallDetector.SUFFICIENT_BYTES);
+            trickling.onTraffic(StallDetector.PROGRESS_BYTES);
         };
         pass(100, send);
         RequestReservation waiting = ask(open("waiting"), 2 * LONG);
-        pass(ConnectionMemory.RATE_CHECKS - 1, send);
+        pass(StallDetector.RATE_CHECKS - 1, send);
         assertThat(closed).isEmpty();
 
         pass(1, send);
@@ -179,18 +179,18 @@ class PortMemoryTest {
         ConnectionMemory trickling = open("trickling");
         askForPermit(slow);
         askForPermit(trickling);
-        slow.holdResponse(ConnectionStream.STREAM_BYTES, true);
+        slow.holdResponse(PortMemory.STREAM_BYTES, true);
         Runnable read = () -> {
-            slow.onTraffic(ConnectionMemory.SUFFICIENT_BYTES);
-            trickling.onTraffic(ConnectionMemory.PROGRESS_BYTES);
+            slow.onTraffic(StallDetector.SUFFICIENT_BYTES);
+            trickling.onTraffic(StallDetector.PROGRESS_BYTES);
         };
         pass(100, read);
         askForPermit(open("waiting"));
         pass(100, read);
         assertThat(closed).as("while the server builds the response").isEmpty();
 
-        trickling.holdResponse(ConnectionStream.STREAM_BYTES, true);
-        pass(ConnectionMemory.RATE_CHECKS - 1, read);
+        trickling.holdResponse(PortMemory.STREAM_BYTES, true);
+        pass(StallDetector.RATE_CHECKS - 1, read);
         assertThat(closed).isEmpty();
         pass(1, read);
         assertThat(closed).containsExactly("trickling");
@@ -208,7 +208,7 @@ class PortMemoryTest {
         assertThat(closed).isEmpty();
 
         permit.release();
-        pass(ConnectionMemory.HOLDER_CHECKS + 1, () -> {});
+        pass(StallDetector.HOLDER_CHECKS + 1, () -> {});
         assertThat(closed).containsExactly("waiting");
     }
 
@@ -345,11 +345,10 @@ class PortMemoryTest {
     @Test
     void shouldReportNoOverloadForAConnectionThatItsClientHasClosed() {
         List<OverloadListener.Loss> losses = new ArrayList<>();
-        ConnectionMemory connection = new PortMemory(plan, (loss, client) -> losses.add(loss))
-                .open(null, Runnable::run, checks::add, () -> {});
+        PortMemory reporting = new PortMemory(plan, (loss, client) -> losses.add(loss));
+        ConnectionMemory connection = ConnectionMemory.open(reporting, null, Runnable::run, checks::add, () -> {});
         connection.close();
-        assertThat(connection.longLived().tryResize(ConnectionStream.STREAM_BYTES))
-                .isFalse();
+        assertThat(connection.longLived().tryResize(PortMemory.STREAM_BYTES)).isFalse();
         assertThat(losses).isEmpty();
     }
 

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * <p>Only one transition to a final state succeeds, and its caller has {@link #reportEnd} run. So the service learns of
  * the end once, and gets no event after it.
  *
- * <p>Any thread may read and change the state. The other protected methods are confined to the call's event loop.
+ * <p>Services see only the {@link ServerCall}. The methods that this class adds are for transports: any thread may
+ * read and change the state, and the rest is confined to the call's event loop.
  *
  * @param <Q> the request
  * @param <S> the response as the service sends it, which may be encoded already
@@ -94,11 +95,11 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
 
     // The state
 
-    protected final boolean isOpen() {
+    public final boolean isOpen() {
         return state == State.OPEN;
     }
 
-    protected final boolean hasEnded() {
+    public final boolean hasEnded() {
         return isFinal(state);
     }
 
@@ -108,17 +109,17 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
     }
 
     /** Returns false if the call is no longer open. */
-    protected final boolean markDraining() {
+    public final boolean markDraining() {
         return STATE.compareAndSet(this, State.OPEN, State.DRAINING);
     }
 
     /** Returns false if the call has ended before. */
-    protected final boolean markCompleted() {
+    public final boolean markCompleted() {
         return markEnded(State.COMPLETED);
     }
 
     /** Returns false if the call has ended before. */
-    protected final boolean markCancelled() {
+    public final boolean markCancelled() {
         return markEnded(State.CANCELLED);
     }
 
@@ -138,24 +139,24 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
     // Events for the service
 
     /** Runs an event in the call's context, unless the call is no longer open. An exception ends only this call. */
-    protected final void whileOpen(Runnable event) {
+    public final void whileOpen(Runnable event) {
         if (isOpen()) {
             runInContext(event);
         }
     }
 
     /** Passes the call to its service. This must be a part of the first event. */
-    protected final void startService(Metadata headers) {
+    public final void startService(Metadata headers) {
         listener = method.getServerCallHandler().startCall(this, headers);
     }
 
     /** Returns the service's listener, or one that ignores all events while the service has not started. */
-    protected final Listener<Q> listener() {
+    public final Listener<Q> listener() {
         return listener;
     }
 
     /** Tells the tracer, the context and the service that the call has reached its final state. */
-    protected final void reportEnd(Status status) {
+    public final void reportEnd(Status status) {
         RequestHolders holders = requestHolders;
         if (holders != null) {
             holders.onCallEnded();
@@ -199,23 +200,23 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
     // Demand and tracing
 
     /** Sets the tracer, which is told of each message and of the end. A call without one is not counted. */
-    protected final void traceWith(ServerStreamTracer ofCall) {
+    public final void traceWith(ServerStreamTracer ofCall) {
         tracer = ofCall;
     }
 
     /** The service accepts this many more requests. */
-    protected final void addDemand(int count) {
+    public final void addDemand(int count) {
         demand = (int) Math.min(Integer.MAX_VALUE, (long) demand + count);
     }
 
-    protected final boolean hasDemand() {
+    public final boolean hasDemand() {
         return demand > 0;
     }
 
     /** Counts a request that the service is about to get, and subtracts it from the demand. */
-    protected final void countRequest(long uncompressedBytes) {
+    public final void countRequest(long uncompressedBytes) {
         demand--;
-        if (uncompressedBytes > ConnectionStream.STREAM_BYTES
+        if (uncompressedBytes > PortMemory.STREAM_BYTES
                 && getMethodDescriptor().getType().clientSendsOneMessage()) {
             ConnectionMemory memory = attributes.get(ConnectionMemory.KEY);
             requestHolders = memory == null ? null : new RequestHolders(memory, uncompressedBytes);
@@ -224,7 +225,7 @@ public abstract class ServedCall<Q, S> extends ServerCall<Q, S> {
         tracer.inboundUncompressedSize(uncompressedBytes);
     }
 
-    protected final void countResponse(long bytes) {
+    public final void countResponse(long bytes) {
         tracer.outboundMessage(responseCount++);
         tracer.outboundUncompressedSize(bytes);
     }

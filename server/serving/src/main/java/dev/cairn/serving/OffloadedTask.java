@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

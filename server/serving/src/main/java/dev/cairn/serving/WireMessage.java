@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
@@ -201,7 +201,8 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
         return memory.uncountedBytes(heldBytes);
     }
 
-    boolean hasTicket() {
+    /** Whether other responses may be waiting for the memory of this message. */
+    public boolean hasTicket() {
         return memory.hasTicket();
     }
 

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;

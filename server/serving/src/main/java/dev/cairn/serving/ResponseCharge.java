@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import dev.cairn.memory.MemoryAccount;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,7 +34,8 @@ class FullSocketTest {
 
     private HalfClosing full() {
         HalfClosing channel = new HalfClosing();
-        channel.pipeline().addLast(new FullSocket(memory.open(null, Runnable::run, check -> {}, () -> {})));
+        channel.pipeline()
+                .addLast(new FullSocket(ConnectionMemory.open(memory, null, Runnable::run, check -> {}, () -> {})));
         channel.freezeTime();
         fill(channel);
         return channel;
@@ -72,12 +73,12 @@ class FullSocketTest {
 
         EmbeddedChannel second = full();
         for (int i = 0; i < 10; i++) {
-            pass(second, ConnectionMemory.READER_CHECKS);
+            pass(second, StallDetector.READER_CHECKS);
             second.flush();
             fill(second);
         }
         assertThat(second.isOpen()).as("while its client reads").isTrue();
-        pass(second, ConnectionMemory.READER_CHECKS + 1);
+        pass(second, StallDetector.READER_CHECKS + 1);
         assertThat(second.isOpen()).isFalse();
 
         first.finishAndReleaseAll();

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 /** The memory of one buffer or object of a connection, which cannot wait. Confined to the connection's event loop. */
 public final class Holding {

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package dev.cairn.http2;
+package dev.cairn.serving;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -30,7 +30,7 @@ public final class SocketIntake extends ChannelDuplexHandler {
     private final Channel channel;
     private final ConnectionMemory share;
 
-    /** What is {@link #late}, or has arrived before the protocol is known, such as the handshake of TLS. */
+    /** Counts the {@link #late} bytes, and those that arrive before the protocol is known, such as a TLS handshake. */
     private final Holding opening;
 
     private final ReadSizes sizes = new ReadSizes();
@@ -47,7 +47,8 @@ public final class SocketIntake extends ChannelDuplexHandler {
 
     private SocketIntake(Channel channel, PortMemory port) {
         this.channel = channel;
-        this.share = port.open(
+        this.share = ConnectionMemory.open(
+                port,
                 channel.remoteAddress(),
                 channel.eventLoop(),
                 check -> channel.eventLoop().schedule(check, ConnectionMemory.CHECK_MILLIS, TimeUnit.MILLISECONDS),
@@ -106,7 +107,7 @@ public final class SocketIntake extends ChannelDuplexHandler {
     }
 
     /** For a protocol that ends its turns itself. */
-    void stopTiming() {
+    public void stopTiming() {
         timed = false;
         sizes.lift();
     }
