@@ -1,21 +1,16 @@
 package dev.cairn.http2;
 
-import dev.cairn.serving.FullSocket;
 import dev.cairn.serving.Holding;
-import io.grpc.Attributes;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
-import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a {@link GrpcConnection} with its channel, and decides when the socket is read. Confined to the connection's
- * event loop.
+ * Passes the events of a channel to the parts of its connection, and decides when the socket is read. Confined to the
+ * connection's event loop.
  *
  * <p>A turn handles frames for {@link GrpcSettings#readingTurn}, and the rest after the event loop has polled all its
  * sockets. The cost of a frame says little about its length: a short one may begin a call, or inflate to megabytes.
@@ -30,53 +25,42 @@ final class ConnectionHandler extends ByteToMessageDecoder {
 
     private static final long NOT_FULL = -1;
 
-    final GrpcConnection connection;
-    private final GrpcConnections owner;
+    private final OpenConnections connections;
+    private final Lifecycle lifecycle;
+    private final Turns turns;
     private final InboundFrames frames;
     private final FrameReader reader;
+
+    /** Counts the bytes of the frames that have not been handled. */
     private final Holding unread;
 
     /** Frames wait for the next turn. */
     private boolean yielding;
 
-    /** What the channel had not sent at the first read since the socket is full. */
+    /** The unsent bytes of the channel at the first read after the socket became full. */
     private long unsentWhenFull = NOT_FULL;
 
-    private ConnectionHandler(
-            GrpcConnections owner, GrpcConnection connection, @Nullable HttpRequestHandler httpHandler) {
-        this.owner = owner;
-        this.connection = connection;
-        this.frames = new InboundFrames(connection, new StreamOpener(owner, connection, httpHandler));
-        this.reader = new FrameReader(frames, connection.settings.metadataBytesMax());
-        this.unread = connection.memory.arriving();
-    }
-
-    /**
-     * Returns a handler that sets up the connection when it is added to a pipeline. It stays there, as the place from
-     * which frames are written.
-     *
-     * @param httpHandler answers requests that are not gRPC calls; null if only gRPC is served
-     */
-    static ChannelHandler installer(
-            GrpcConnections owner, Attributes attributes, @Nullable HttpRequestHandler httpHandler) {
-        long pingNanos =
-                httpHandler == null ? owner.settings().pingIntervalMin().toNanos() : PingGuard.ANY_INTERVAL;
-        return new ChannelInboundHandlerAdapter() {
-            @Override
-            public void handlerAdded(ChannelHandlerContext ctx) {
-                GrpcConnection connection = new GrpcConnection(owner, ctx, attributes, new PingGuard(pingNanos));
-                ctx.pipeline().addBefore(ctx.name(), null, new FullSocket(connection.memory));
-                ctx.pipeline().addAfter(ctx.name(), null, new ConnectionHandler(owner, connection, httpHandler));
-            }
-        };
+    ConnectionHandler(
+            OpenConnections connections,
+            Lifecycle lifecycle,
+            Turns turns,
+            InboundFrames frames,
+            Holding unread,
+            int metadataBytesMax) {
+        this.connections = connections;
+        this.lifecycle = lifecycle;
+        this.turns = turns;
+        this.frames = frames;
+        this.reader = new FrameReader(frames, metadataBytesMax);
+        this.unread = unread;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        if (owner.add(connection)) {
-            connection.lifecycle.open();
+        if (connections.add(lifecycle, turns)) {
+            lifecycle.open();
         } else {
-            connection.lifecycle.onClosed();
+            lifecycle.onClosed();
             ctx.close();
         }
     }
@@ -93,9 +77,9 @@ final class ConnectionHandler extends ByteToMessageDecoder {
     }
 
     private void release() {
-        connection.lifecycle.onClosed();
+        lifecycle.onClosed();
         reader.close();
-        owner.remove(connection);
+        connections.remove(lifecycle);
     }
 
     @Override
@@ -110,19 +94,19 @@ final class ConnectionHandler extends ByteToMessageDecoder {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object bytes) throws Exception {
-        connection.turns.beginReading();
+        turns.beginReading();
         super.channelRead(ctx, bytes);
         if (!ctx.channel().isWritable()) {
             if (unsentWhenFull == NOT_FULL) {
                 unsentWhenFull = ctx.channel().bytesBeforeWritable();
             }
-            updateReading();
+            updateReading(ctx.channel());
         }
     }
 
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> nothing) {
-        while (!connection.lifecycle.isEnded()) {
+        while (!lifecycle.isEnded()) {
             try {
                 if (yielding || !reader.read(in)) {
                     return;
@@ -130,18 +114,18 @@ final class ConnectionHandler extends ByteToMessageDecoder {
             } catch (Http2ProtocolException e) {
                 frames.handleViolation(e);
             }
-            if (in.isReadable() && connection.turns.isOver()) {
+            if (in.isReadable() && turns.isOver()) {
                 yielding = true;
-                updateReading();
-                connection.turns.runLater(() -> readOn(ctx));
+                updateReading(ctx.channel());
+                turns.runLater(() -> resumeReading(ctx));
             }
         }
         in.skipBytes(in.readableBytes());
     }
 
-    private void readOn(ChannelHandlerContext ctx) {
+    private void resumeReading(ChannelHandlerContext ctx) {
         yielding = false;
-        if (connection.lifecycle.isEnded()) {
+        if (lifecycle.isEnded()) {
             return;
         }
         try {
@@ -150,14 +134,14 @@ final class ConnectionHandler extends ByteToMessageDecoder {
         } catch (Exception e) {
             exceptionCaught(ctx, e);
         }
-        updateReading();
+        updateReading(ctx.channel());
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
-        connection.lifecycle.onSignOfLife();
+        lifecycle.onSignOfLife();
         frames.endTurn();
-        connection.turns.end();
+        turns.end();
         super.channelReadComplete(ctx);
         ByteBuf rest = internalBuffer();
         unread.resize((rest.isReadable() ? rest.capacity() : 0L) + reader.bufferedBytes());
@@ -167,16 +151,15 @@ final class ConnectionHandler extends ByteToMessageDecoder {
     public void channelWritabilityChanged(ChannelHandlerContext ctx) throws Exception {
         if (ctx.channel().isWritable()) {
             unsentWhenFull = NOT_FULL;
-            updateReading();
-            connection.lifecycle.onSignOfLife();
-            connection.turns.onWritable();
+            updateReading(ctx.channel());
+            lifecycle.onSignOfLife();
+            turns.onWritable();
         }
         super.channelWritabilityChanged(ctx);
     }
 
-    private void updateReading() {
-        if (!connection.lifecycle.isEnded()) {
-            Channel channel = connection.channel;
+    private void updateReading(Channel channel) {
+        if (!lifecycle.isEnded()) {
             boolean piledUp =
                     unsentWhenFull != NOT_FULL && channel.bytesBeforeWritable() - unsentWhenFull > PILED_BYTES_MAX;
             channel.config().setAutoRead(!yielding && !piledUp);

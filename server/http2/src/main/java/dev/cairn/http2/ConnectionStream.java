@@ -4,14 +4,20 @@ import dev.cairn.serving.ConnectionMemory;
 import dev.cairn.serving.Holding;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import java.util.function.IntConsumer;
 
 /**
  * A stream of a connection, whether it carries a gRPC call or another request: the checks of what the client sends, and
  * the flow control of the response. Confined to the connection's event loop.
  */
-abstract class ConnectionStream {
-    final GrpcConnection connection;
+abstract class ConnectionStream implements SendQueue.Sender, ReceiveWindows.Receiver, WaitingResponses.Responder {
     final int id;
+    final ConnectionMemory memory;
+    final OutboundFrames out;
+    final Turns turns;
+    final WaitingResponses responses;
+    final ReceiveWindows windows;
+    private final IntConsumer onClosed;
     private final long contentLength;
 
     // Inbound state.
@@ -23,8 +29,8 @@ abstract class ConnectionStream {
     /** The client has ended its side of the stream. */
     boolean clientEnded;
 
-    /** The stream itself and its headers. */
-    final Holding held;
+    /** Counts the memory of the stream itself and of its headers. */
+    private final Holding held;
 
     // Outbound state.
     /** The send window minus the initial one, which the client can change for all streams at once. */
@@ -38,19 +44,24 @@ abstract class ConnectionStream {
     /** The memory of the waiting response that is counted. */
     private long countedBytes;
 
-    /** The checks of the connection since the client has taken a part of the response. */
+    /** The number of checks for stalls since the client last took a part of the response. */
     private int idleChecks;
 
     /** @param contentLength length of all data together; negative if the client does not send it */
-    ConnectionStream(GrpcConnection connection, int id, long contentLength, Holding held) {
-        this.connection = connection;
+    ConnectionStream(StreamEnvironment environment, int id, long contentLength, Holding held) {
         this.id = id;
+        this.memory = environment.memory();
+        this.out = environment.out();
+        this.turns = environment.turns();
+        this.responses = environment.responses();
+        this.windows = environment.windows();
+        this.onClosed = environment.onClosed();
         this.contentLength = contentLength;
         this.held = held;
     }
 
     final long sendWindow() {
-        return connection.out.initialSendWindow() + sendCredit;
+        return out.initialSendWindow() + sendCredit;
     }
 
     /** Receives data from the client. The buffer is valid only during the call. */
@@ -71,28 +82,20 @@ abstract class ConnectionStream {
     /** Receives data that the client's window allows. */
     abstract void receive(ByteBuf data, boolean endsStream) throws Http2ProtocolException;
 
-    abstract boolean isClosed();
-
-    /** Whether the request cannot go on before memory is free. */
-    abstract boolean awaitsMemory();
-
-    /** Calls {@link #openReceiveWindow} if the stream can take more data. */
-    abstract void updateReceiveWindow();
-
     /**
      * Reopens the window if half of it is used, or if it does not allow the reserved bytes.
      *
      * @param established whether the stream keeps its usual window while that of new streams is narrow
      */
     final void openReceiveWindow(long reservedBytes, boolean established) {
-        int initial = connection.windows.initialBytes();
+        int initial = windows.initialBytes();
         int usual = established ? ReceiveWindows.STREAM_BYTES : initial;
         long window = initial + receiveCredit;
         long wanted = Math.min(reservedBytes, Http2.WINDOW_MAX / 2);
         if (!clientEnded && window < Math.max(wanted, usual / 2) && !isClosed()) {
             int increment = (int) (wanted + usual - window);
             receiveCredit += increment;
-            connection.out.writer.windowUpdate(id, increment);
+            out.writer.windowUpdate(id, increment);
         }
     }
 
@@ -134,11 +137,11 @@ abstract class ConnectionStream {
         queue();
     }
 
-    /** Has the connection call {@link #writeSome} when it can send, if there is something that the client accepts. */
+    /** Joins the connection's queue of senders, if data waits and the stream's window is open. */
     final void queue() {
         if (!queued && waitingBytes > 0 && sendWindow() > 0) {
             queued = true;
-            connection.out.queue.add(this, priority());
+            out.queue.add(this, priority());
         }
     }
 
@@ -153,10 +156,10 @@ abstract class ConnectionStream {
         return false;
     }
 
-    /** Called when the connection can send. Writes at most one frame, and returns the length of its data. */
-    final int writeSome() {
+    @Override
+    public final int writeSome() {
         queued = false;
-        int bytes = (int) Math.min(Math.min(connection.out.writableNow(), sendWindow()), waitingBytes);
+        int bytes = (int) Math.min(Math.min(out.writableNow(), sendWindow()), waitingBytes);
         if (bytes <= 0) {
             return 0;
         }
@@ -168,12 +171,12 @@ abstract class ConnectionStream {
 
     /** Counts the memory of a part that begins to wait. Resets the stream and returns false if there is no room. */
     final boolean hold(long bytes) {
-        if (!connection.memory.holdResponse(bytes, isSingleResponse())) {
+        if (!memory.holdResponse(bytes, isSingleResponse())) {
             drop();
             return false;
         }
         countedBytes += bytes;
-        connection.waiting.scheduleCheck();
+        responses.scheduleCheck();
         return true;
     }
 
@@ -181,34 +184,30 @@ abstract class ConnectionStream {
     final void release(long bytes) {
         long less = waitingBytes == 0 ? countedBytes : bytes;
         countedBytes -= less;
-        connection.memory.releaseResponse(less, isSingleResponse());
-        connection.waiting.signalRoom();
+        memory.releaseResponse(less, isSingleResponse());
+        responses.signalRoom();
     }
 
-    /** The connection is no longer full of responses. */
-    void onRoom() {}
+    @Override
+    public void onRoom() {}
 
-    /**
-     * Resets the stream if its client has stopped reading and memory is short.
-     *
-     * @param connectionSent whether the client has taken data since the last check; then this one only waits for its
-     *     turn, unless its own window is closed
-     */
-    final void checkStall(boolean connectionSent) {
+    @Override
+    public final void checkStall(boolean connectionSent) {
         if (waitingBytes == 0) {
             return;
         }
+        // While the client takes other streams, this one only waits for its turn, unless its own window is closed.
         idleChecks = connectionSent && sendWindow() > 0 ? 0 : idleChecks + 1;
-        if (connection.memory.hasStoppedReading(idleChecks)) {
+        if (memory.hasStoppedReading(idleChecks)) {
             long more = sharedBytes();
-            if (!connection.memory.keepUnread(more, isSingleResponse(), hasTicket())) {
+            if (!memory.keepUnread(more, isSingleResponse(), hasTicket())) {
                 drop();
                 return;
             }
             countedBytes += more;
             onSharedCounted();
         }
-        connection.waiting.scheduleCheck();
+        responses.scheduleCheck();
     }
 
     /** Whether the waiting response has a ticket of the queue for memory. */
@@ -225,14 +224,14 @@ abstract class ConnectionStream {
     void onSharedCounted() {}
 
     private void drop() {
-        connection.turns.run(() -> connection.out.writeReset(id, Http2.INTERNAL_ERROR));
-        Runnable telling = abandon(ConnectionMemory.RESPONSE_DROPPED);
+        turns.run(() -> out.writeReset(id, Http2.INTERNAL_ERROR));
+        Runnable notifySender = abandon(ConnectionMemory.RESPONSE_DROPPED);
         if (isSingleResponse()) {
-            // A task would keep the call, and its response with it, until the end of the turn.
-            telling.run();
+            // A queued task would keep the call and its response in memory until the end of the turn.
+            notifySender.run();
         } else {
             // The caller may be the sender, in the middle of its work.
-            connection.turns.submit(telling);
+            turns.submit(notifySender);
         }
     }
 
@@ -248,6 +247,12 @@ abstract class ConnectionStream {
      */
     abstract int writeFrame(int bytes);
 
+    /** Resets a stream that cannot continue. */
+    final void reset(int error, Status why) {
+        out.writeReset(id, error);
+        cancel(why);
+    }
+
     /** The stream has ended before its response was complete. Nothing more is written. */
     final void cancel(Status why) {
         abandon(why).run();
@@ -255,4 +260,16 @@ abstract class ConnectionStream {
 
     /** Closes the stream, and returns the task that tells its sender. */
     abstract Runnable abandon(Status why);
+
+    /** Removes the closed stream from its connection, and returns its memory and that of its response. */
+    final void leaveConnection() {
+        onClosed.accept(id);
+        discardResponse();
+        waitingBytes = 0;
+        release(0);
+        held.release();
+    }
+
+    /** Drops the parts of the response that have not been sent. */
+    abstract void discardResponse();
 }

@@ -1,21 +1,11 @@
 package dev.cairn.http2;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.serving.PortMemory;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.HandlerRegistry;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
-import io.grpc.netty.shaded.io.netty.channel.EventLoop;
-import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,19 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrpcConnections {
     private final GrpcSettings settings;
-    private final Context context;
-    private final HandlerRegistry methods;
-    private final ServerStreamTracer.Factory tracers;
-
-    @GuardedBy("this")
-    private final Set<GrpcConnection> connections = new HashSet<>();
-
-    private final Map<EventLoop, ConnectionWakeups> wakeups = new ConcurrentHashMap<>();
-    private final @Nullable HttpRequestHandler httpHandler;
     private final PortMemory memory;
-
-    @GuardedBy("this")
-    private boolean draining;
+    private final PortServices all;
+    private final PortServices onlyGrpc;
+    private final OpenConnections connections = new OpenConnections();
 
     /**
      * @param context the parent of the contexts of all calls
@@ -54,12 +35,10 @@ public final class GrpcConnections {
             HandlerRegistry methods,
             ServerStreamTracer.Factory tracers,
             @Nullable HttpRequestHandler httpHandler) {
-        this.httpHandler = httpHandler;
         this.settings = settings;
         this.memory = memory;
-        this.context = context;
-        this.methods = methods;
-        this.tracers = tracers;
+        this.all = new PortServices(context, methods, tracers, httpHandler);
+        this.onlyGrpc = new PortServices(context, methods, tracers, null);
     }
 
     /**
@@ -69,79 +48,26 @@ public final class GrpcConnections {
      * @param withHttp whether the connection also serves requests that are not gRPC calls, if there is a handler
      */
     public ChannelHandler newConnection(Attributes attributes, boolean withHttp) {
-        return ConnectionHandler.installer(this, attributes, withHttp ? httpHandler : null);
+        return new GrpcConnection(settings, memory, connections, withHttp ? all : onlyGrpc, attributes);
     }
 
     /** Asks all clients to connect elsewhere; calls in flight continue. */
     public void drain() {
-        tellAll(Lifecycle::drain);
+        connections.shutDown(Lifecycle::drain);
     }
 
     /** Ends the connections that have no response left to send, without discarding what their clients have not read. */
     public void endUnlessSending() {
-        tellAll(Lifecycle::endUnlessSending);
+        connections.shutDown(Lifecycle::endUnlessSending);
     }
 
     /** Ends all connections and their calls in flight. */
     public void cut() {
-        tellAll(Lifecycle::cut);
+        connections.shutDown(Lifecycle::cut);
     }
 
     /** Waits at most this many nanoseconds until no connection is left. Returns whether none is left. */
-    public synchronized boolean awaitNone(long nanos) throws InterruptedException {
-        long deadline = System.nanoTime() + nanos;
-        while (!connections.isEmpty()) {
-            long left = deadline - System.nanoTime();
-            if (left <= 0) {
-                return false;
-            }
-            TimeUnit.NANOSECONDS.timedWait(this, left);
-        }
-        return true;
-    }
-
-    private void tellAll(Consumer<Lifecycle> step) {
-        all().forEach(connection -> connection.turns.onLoop(() -> step.accept(connection.lifecycle)));
-    }
-
-    private synchronized List<GrpcConnection> all() {
-        draining = true;
-        return new ArrayList<>(connections);
-    }
-
-    /** Returns false if new connections are not accepted. */
-    synchronized boolean add(GrpcConnection connection) {
-        return !draining && connections.add(connection);
-    }
-
-    synchronized void remove(GrpcConnection connection) {
-        if (connections.remove(connection) && connections.isEmpty()) {
-            notifyAll();
-        }
-    }
-
-    /** Returns the wakeups of the event loop's connections. Thread-safe. */
-    ConnectionWakeups wakeups(EventLoop loop) {
-        return wakeups.computeIfAbsent(loop, ConnectionWakeups::new);
-    }
-
-    GrpcSettings settings() {
-        return settings;
-    }
-
-    PortMemory memory() {
-        return memory;
-    }
-
-    Context context() {
-        return context;
-    }
-
-    HandlerRegistry methods() {
-        return methods;
-    }
-
-    ServerStreamTracer.Factory tracers() {
-        return tracers;
+    public boolean awaitNone(long nanos) throws InterruptedException {
+        return connections.awaitNone(nanos);
     }
 }

@@ -53,7 +53,7 @@ final class GrpcStream extends ConnectionStream {
     /** @param compression of the call's messages; null for none */
     @SuppressWarnings("unchecked") // The method's parser and the listener of its call have the same message type.
     GrpcStream(
-            GrpcConnection connection,
+            StreamEnvironment environment,
             int id,
             RequestHead head,
             ServerMethodDefinition<?, ?> method,
@@ -61,10 +61,15 @@ final class GrpcStream extends ConnectionStream {
             Context.CancellableContext context,
             @Nullable Compression compression,
             Holding held) {
-        super(connection, id, head.contentLength(), held);
+        super(environment, id, head.contentLength(), held);
         this.call = new StreamCall<>(
-                this, (ServerMethodDefinition<Object, ?>) method, context, head.authority(), compression);
-        this.inbound = new InboundMessages(this, call, compression);
+                this,
+                (ServerMethodDefinition<Object, ?>) method,
+                environment.attributes(),
+                context,
+                head.authority(),
+                compression);
+        this.inbound = new InboundMessages(environment, this, call, compression);
         call.traceWith(tracer);
     }
 
@@ -81,12 +86,12 @@ final class GrpcStream extends ConnectionStream {
      * is pending, otherwise after the pending ones. Thread-safe.
      */
     void onLoop(Runnable work) {
-        if (connection.turns.isOnLoop() && pendingTasks.get() == 0) {
-            connection.turns.run(work);
+        if (turns.isOnLoop() && pendingTasks.get() == 0) {
+            turns.run(work);
             return;
         }
         pendingTasks.incrementAndGet();
-        connection.turns.submit(() -> {
+        turns.submit(() -> {
             pendingTasks.decrementAndGet();
             work.run();
         });
@@ -98,7 +103,7 @@ final class GrpcStream extends ConnectionStream {
     }
 
     @Override
-    boolean isClosed() {
+    public boolean isClosed() {
         return call.hasEnded();
     }
 
@@ -122,12 +127,12 @@ final class GrpcStream extends ConnectionStream {
     }
 
     @Override
-    boolean awaitsMemory() {
+    public boolean awaitsMemory() {
         return inbound.awaitsMemory();
     }
 
     @Override
-    void updateReceiveWindow() {
+    public void updateReceiveWindow() {
         inbound.updateWindow();
     }
 
@@ -139,13 +144,13 @@ final class GrpcStream extends ConnectionStream {
             return;
         }
         headersSent = true;
-        connection.out.writeHeaders(id, headers);
+        out.writeHeaders(id, headers);
     }
 
     /** Sends one message of a streaming response. */
     void sendMessage(InputStream message) {
         if (!call.isOpen()) {
-            StreamCall.discard(message);
+            MessageStreams.discard(message);
             return;
         }
         write(message);
@@ -160,7 +165,7 @@ final class GrpcStream extends ConnectionStream {
     void respond(@Nullable Metadata headers, @Nullable InputStream message, Status status, Metadata last) {
         if (!call.isOpen()) {
             if (message != null) {
-                StreamCall.discard(message);
+                MessageStreams.discard(message);
             }
             return;
         }
@@ -180,21 +185,21 @@ final class GrpcStream extends ConnectionStream {
         if (waitingBytes == 0) {
             finish();
         } else {
-            // The client may not read before it has sent all.
+            // Some clients read only after they have sent everything, so their window must stay open.
             inbound.updateWindow();
         }
     }
 
     private void write(InputStream message) {
-        int length = StreamCall.length(message);
+        int length = MessageStreams.length(message);
         int bytes = MessageDeframer.PREFIX_BYTES + length;
         call.countResponse(length);
         try {
-            if (waitingBytes == 0 && bytes <= Math.min(sendWindow(), connection.out.writableNow())) {
+            if (waitingBytes == 0 && bytes <= Math.min(sendWindow(), out.writableNow())) {
                 writeNow(message, length);
                 return;
             }
-            PendingMessage pending = PendingMessage.of(message, length, isSingleResponse(), connection.memory);
+            PendingMessage pending = PendingMessage.of(message, length, isSingleResponse(), memory);
             if (!hold(pending.countedBytes)) {
                 pending.close();
                 return;
@@ -203,7 +208,7 @@ final class GrpcStream extends ConnectionStream {
             waitingBytes += bytes;
             queue();
         } catch (IOException | RuntimeException e) {
-            StreamCall.discard(message);
+            MessageStreams.discard(message);
             failedWriting(e);
         }
     }
@@ -211,51 +216,52 @@ final class GrpcStream extends ConnectionStream {
     /** Resets the stream, because the client has received only a part of what was announced. */
     private void failedWriting(Exception cause) {
         LOG.atError().setMessage("failed to write response").setCause(cause).log();
-        connection.resetStream(this, Http2.INTERNAL_ERROR, Status.INTERNAL.withCause(cause));
+        reset(Http2.INTERNAL_ERROR, Status.INTERNAL.withCause(cause));
     }
 
     private void writeNow(InputStream message, int length) throws IOException {
         int bytes = MessageDeframer.PREFIX_BYTES + length;
-        ByteBuf out = connection.out.beginData(id, bytes);
-        int begin = out.writerIndex();
+        ByteBuf frame = out.beginData(id, bytes);
+        int begin = frame.writerIndex();
         try {
-            writeTo(out, message, length);
+            writeTo(frame, message, length);
         } catch (IOException | RuntimeException e) {
             // Remove the header of the frame too.
-            out.writerIndex(begin - Http2.FRAME_HEADER_BYTES);
+            frame.writerIndex(begin - Http2.FRAME_HEADER_BYTES);
             throw e;
         }
-        connection.out.sent(bytes);
+        out.sent(bytes);
         sendCredit -= bytes;
         onWritten(bytes);
     }
 
-    private static void writeTo(ByteBuf out, InputStream message, int length) throws IOException {
-        out.writeByte(Compression.flag(message)).writeInt(length);
-        int begin = out.writerIndex();
+    private static void writeTo(ByteBuf frame, InputStream message, int length) throws IOException {
+        frame.writeByte(Compression.flag(message)).writeInt(length);
+        int begin = frame.writerIndex();
         if (message instanceof WireMessage wire) {
-            PendingMessage.readInto(out, wire, length);
+            MessageStreams.readInto(frame, wire, length);
         } else if (message instanceof Drainable drainable) {
-            drainable.drainTo(new ByteBufOutputStream(out));
+            drainable.drainTo(new ByteBufOutputStream(frame));
         } else {
-            out.writeBytes(message.readAllBytes());
+            frame.writeBytes(message.readAllBytes());
         }
         message.close();
-        if (out.writerIndex() - begin != length) {
-            throw new IOException("response message has " + (out.writerIndex() - begin) + " bytes, expected " + length);
+        if (frame.writerIndex() - begin != length) {
+            throw new IOException(
+                    "response message has " + (frame.writerIndex() - begin) + " bytes, expected " + length);
         }
     }
 
     @Override
     int writeFrame(int bytes) {
-        ByteBuf out = connection.out.beginData(id, bytes);
-        int begin = out.writerIndex();
+        ByteBuf frame = out.beginData(id, bytes);
+        int begin = frame.writerIndex();
         long released = 0;
         try {
             int left = bytes;
             while (left > 0) {
                 PendingMessage first = outboundMessages.element();
-                left -= first.writeSome(out, left);
+                left -= first.writeSome(frame, left);
                 if (first.isComplete()) {
                     outboundMessages.remove().close();
                     released += first.countedBytes;
@@ -263,12 +269,12 @@ final class GrpcStream extends ConnectionStream {
             }
         } catch (IOException | RuntimeException e) {
             // Remove the header of the frame too.
-            out.writerIndex(begin - Http2.FRAME_HEADER_BYTES);
+            frame.writerIndex(begin - Http2.FRAME_HEADER_BYTES);
             failedWriting(e);
             return 0;
         }
         release(released);
-        connection.out.sent(bytes);
+        out.sent(bytes);
         onWritten(bytes);
         if (waitingBytes == 0 && outcome != null) {
             finish();
@@ -316,17 +322,17 @@ final class GrpcStream extends ConnectionStream {
 
     /** Whether the connection has room for more responses. If not, the service is told when it has. Thread-safe. */
     boolean hasRoom() {
-        if (!connection.memory.holdsBackStreams()) {
+        if (!memory.holdsBackStreams()) {
             return true;
         }
         if (awaitsRoom.compareAndSet(false, true)) {
-            connection.turns.submit(connection.waiting::awaitRoom);
+            turns.submit(responses::awaitRoom);
         }
         return false;
     }
 
     @Override
-    void onRoom() {
+    public void onRoom() {
         if (awaitsRoom.compareAndSet(true, false)) {
             signalReady();
         }
@@ -335,7 +341,7 @@ final class GrpcStream extends ConnectionStream {
     private void signalReady() {
         if (call.isOpen()) {
             // Submitted as a task, so that it does not run within another callback of the service.
-            connection.turns.submit(() -> call.whileOpen(call.listener()::onReady));
+            turns.submit(() -> call.whileOpen(call.listener()::onReady));
         }
     }
 
@@ -345,10 +351,10 @@ final class GrpcStream extends ConnectionStream {
         if (status == null || last == null) {
             throw new IllegalStateException("call is not draining");
         }
-        connection.out.writeTrailers(id, headersSent, status, last);
+        out.writeTrailers(id, headersSent, status, last);
         if (!clientEnded) {
             // Tells the client to stop sending, because the call has ended.
-            connection.out.writeReset(id, Http2.NO_ERROR);
+            out.writeReset(id, Http2.NO_ERROR);
         }
         if (call.markCompleted()) {
             close();
@@ -366,12 +372,13 @@ final class GrpcStream extends ConnectionStream {
     }
 
     private void close() {
-        connection.remove(this);
+        leaveConnection();
+        inbound.close();
+    }
+
+    @Override
+    void discardResponse() {
         outboundMessages.forEach(PendingMessage::close);
         outboundMessages.clear();
-        waitingBytes = 0;
-        release(0);
-        held.release();
-        inbound.close();
     }
 }

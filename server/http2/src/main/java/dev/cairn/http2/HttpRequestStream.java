@@ -3,6 +3,7 @@ package dev.cairn.http2;
 import dev.cairn.serving.BodyBuffer;
 import dev.cairn.serving.Holding;
 import dev.cairn.serving.PortMemory;
+import io.grpc.Attributes;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
@@ -29,6 +30,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
 
     private final HttpRequestHandler httpHandler;
     private final HttpRequestHead head;
+    private final Attributes attributes;
 
     // Inbound state.
     private @Nullable BodyBuffer body;
@@ -46,10 +48,11 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     private @Nullable Runnable writable;
 
     HttpRequestStream(
-            GrpcConnection connection, HttpRequestHandler httpHandler, int id, HttpRequestHead head, Holding held) {
-        super(connection, id, head.contentLength(), held);
+            StreamEnvironment environment, HttpRequestHandler httpHandler, int id, HttpRequestHead head, Holding held) {
+        super(environment, id, head.contentLength(), held);
         this.httpHandler = httpHandler;
         this.head = head;
+        this.attributes = environment.attributes();
     }
 
     // Inbound
@@ -67,8 +70,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     }
 
     private HttpRequestHandler.Request request(byte[] bytes) {
-        return new HttpRequestHandler.Request(
-                head.method(), head.target(), head.headers(), bytes, connection.attributes);
+        return new HttpRequestHandler.Request(head.method(), head.target(), head.headers(), bytes, attributes);
     }
 
     @Override
@@ -86,8 +88,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
             return;
         }
         if (body == null) {
-            body = new BodyBuffer(
-                    connection.memory, head.contentLength(), httpHandler.bodyBytesMax(), this::reopenWindow);
+            body = new BodyBuffer(memory, head.contentLength(), httpHandler.bodyBytesMax(), this::reopenWindow);
         }
         checkContentLength();
         if (!body.add(data)) {
@@ -95,7 +96,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
             return;
         }
         if (awaitsMemory()) {
-            connection.windows.narrow();
+            windows.narrow();
         }
         afterData(endsStream);
     }
@@ -118,24 +119,24 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     }
 
     @Override
-    boolean isClosed() {
+    public boolean isClosed() {
         return closed;
     }
 
     @Override
-    boolean awaitsMemory() {
+    public boolean awaitsMemory() {
         return body != null && body.isWaiting();
     }
 
     @Override
-    void updateReceiveWindow() {
+    public void updateReceiveWindow() {
         if (!paused && !awaitsMemory()) {
             openReceiveWindow(body == null ? 0 : body.expectedBytes(), reader != null);
         }
     }
 
     private void reopenWindow() {
-        connection.turns.run(this::updateReceiveWindow);
+        turns.run(this::updateReceiveWindow);
     }
 
     @Override
@@ -185,7 +186,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
 
     @Override
     public EventExecutor eventLoop() {
-        return connection.channel.eventLoop();
+        return turns.eventLoop();
     }
 
     @Override
@@ -213,7 +214,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     public void begin(int status, Map<String, String> headers) {
         if (!closed && !begun) {
             begun = true;
-            connection.turns.run(() -> connection.out.writeHttpHeaders(id, status, headers));
+            turns.run(() -> out.writeHttpHeaders(id, status, headers));
         }
     }
 
@@ -222,12 +223,12 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         if (!closed && !complete && part.length > 0 && hold(countOf(part.length))) {
             waiting.add(Unpooled.wrappedBuffer(part));
             waitingBytes += part.length;
-            connection.turns.run(this::queue);
+            turns.run(this::queue);
         }
     }
 
     private long countOf(int partBytes) {
-        return PortMemory.STREAM_BYTES + connection.memory.countOfResponse(partBytes);
+        return PortMemory.STREAM_BYTES + memory.countOfResponse(partBytes);
     }
 
     @Override
@@ -235,7 +236,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         if (!closed && !complete) {
             complete = true;
             if (waitingBytes == 0) {
-                connection.turns.run(this::finish);
+                turns.run(this::finish);
             }
         }
     }
@@ -243,25 +244,25 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     @Override
     public void abort() {
         if (!closed) {
-            connection.turns.run(() -> connection.resetStream(this, Http2.INTERNAL_ERROR, Status.INTERNAL));
+            turns.run(() -> reset(Http2.INTERNAL_ERROR, Status.INTERNAL));
         }
     }
 
     @Override
     int writeFrame(int bytes) {
-        ByteBuf out = connection.out.beginData(id, bytes);
+        ByteBuf frame = out.beginData(id, bytes);
         long released = 0;
         for (int left = bytes; left > 0; ) {
             ByteBuf first = waiting.element();
             int some = Math.min(left, first.readableBytes());
-            out.writeBytes(first, some);
+            frame.writeBytes(first, some);
             left -= some;
             if (!first.isReadable()) {
                 released += countOf(waiting.remove().capacity());
             }
         }
         release(released);
-        connection.out.sent(bytes);
+        out.sent(bytes);
         if (waitingBytes == 0 && complete) {
             finish();
             return bytes;
@@ -271,7 +272,7 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
         if (full && task != null && waitingBytes < WAITING_BYTES_MAX) {
             full = false;
             // Submitted as a task, so that it does not run within a write.
-            connection.turns.submit(() -> {
+            turns.submit(() -> {
                 if (!closed) {
                     task.run();
                 }
@@ -281,10 +282,10 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
     }
 
     private void finish() {
-        connection.out.writeEnd(id);
+        out.writeEnd(id);
         if (!clientEnded) {
             // Tells the client to stop sending, because the response is complete.
-            connection.out.writeReset(id, Http2.NO_ERROR);
+            out.writeReset(id, Http2.NO_ERROR);
         }
         lost = null;
         close();
@@ -303,11 +304,12 @@ final class HttpRequestStream extends ConnectionStream implements HttpRequestHan
 
     private void close() {
         closed = true;
-        connection.remove(this);
-        waiting.clear();
-        waitingBytes = 0;
-        release(0);
+        leaveConnection();
         dropBody();
-        held.release();
+    }
+
+    @Override
+    void discardResponse() {
+        waiting.clear();
     }
 }

@@ -9,23 +9,34 @@ import io.grpc.netty.shaded.io.netty.util.collection.IntObjectMap;
 
 /** Checks each frame of a client against the state of its stream, and passes it on. Confined to the event loop. */
 final class InboundFrames implements FrameReader.FrameListener {
-    private final GrpcConnection connection;
     private final IntObjectMap<ConnectionStream> streams;
+    private final StreamOpener opener;
     private final Lifecycle lifecycle;
     private final OutboundFrames out;
-    private final StreamOpener opener;
+    private final ReceiveWindows windows;
+    private final WaitingResponses responses;
+    private final int metadataBytesMax;
     private final DefaultHttp2HeadersDecoder headers;
 
     /** The client has raised the initial window of all streams, and they have not been told. */
     private boolean windowsChanged;
 
-    InboundFrames(GrpcConnection connection, StreamOpener opener) {
-        this.connection = connection;
-        this.streams = connection.streams;
-        this.lifecycle = connection.lifecycle;
-        this.out = connection.out;
+    InboundFrames(
+            IntObjectMap<ConnectionStream> streams,
+            StreamOpener opener,
+            Lifecycle lifecycle,
+            OutboundFrames out,
+            ReceiveWindows windows,
+            WaitingResponses responses,
+            int metadataBytesMax) {
+        this.streams = streams;
         this.opener = opener;
-        this.headers = new DefaultHttp2HeadersDecoder(true, connection.settings.metadataBytesMax());
+        this.lifecycle = lifecycle;
+        this.out = out;
+        this.windows = windows;
+        this.responses = responses;
+        this.metadataBytesMax = metadataBytesMax;
+        this.headers = new DefaultHttp2HeadersDecoder(true, metadataBytesMax);
     }
 
     void handleViolation(Http2ProtocolException violation) {
@@ -37,14 +48,14 @@ final class InboundFrames implements FrameReader.FrameListener {
         if (stream == null) {
             out.writeReset(violation.stream(), violation.error());
         } else {
-            connection.resetStream(stream, violation.error(), Status.CANCELLED.withDescription(violation.getMessage()));
+            stream.reset(violation.error(), Status.CANCELLED.withDescription(violation.getMessage()));
         }
     }
 
     @Override
     public void data(int id, ByteBuf data, int flowBytes, boolean endsStream) throws Http2ProtocolException {
-        connection.windows.onData(flowBytes);
-        connection.waiting.onData(flowBytes);
+        windows.onData(flowBytes);
+        responses.onData(flowBytes);
         ConnectionStream stream = streams.get(id);
         if (stream != null) {
             stream.data(data, flowBytes, endsStream);
@@ -66,8 +77,7 @@ final class InboundFrames implements FrameReader.FrameListener {
             out.refuse(
                     id,
                     endsStream,
-                    Status.INTERNAL.withDescription(
-                            "request headers exceed " + connection.settings.metadataBytesMax() + " bytes"),
+                    Status.INTERNAL.withDescription("request headers exceed " + metadataBytesMax + " bytes"),
                     431);
             return;
         } catch (Http2Exception e) {

@@ -1,5 +1,6 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ConnectionMemory;
 import dev.cairn.serving.DenseRequests;
 import dev.cairn.serving.Holding;
 import dev.cairn.serving.OffloadedTask;
@@ -10,6 +11,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.io.InputStream;
 import java.util.concurrent.Executor;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * stream's window is not reopened. The only request of a call counts until the call ends, and one of a stream until the
  * service has received it.
  */
-final class InboundMessages {
+final class InboundMessages implements WaitingResponses.DelayedCall {
     /** A request of this length decodes to a few KiB at most, so the fields of an ordinary get are not counted. */
     private static final int UNCOUNTED_BYTES_MAX = 128;
 
@@ -38,15 +40,21 @@ final class InboundMessages {
     }
 
     private final GrpcStream stream;
-    private final GrpcConnection connection;
     private final ServedCall<Object, ?> call;
     private final MethodDescriptor<Object, ?> method;
     private final MessageDeframer reader;
+    private final ByteBufAllocator allocator;
+    private final ConnectionMemory memory;
+    private final Turns turns;
+    private final ReceiveWindows windows;
+    private final WaitingResponses responses;
+
+    /** Whether the client sends only one message. */
     private final boolean single;
 
     private State state = State.READING;
 
-    /** The service may request more while it receives a message. */
+    /** Whether a delivery runs. The service may request more messages from within it. */
     private boolean delivering;
 
     /** Whether the service has been given a message. */
@@ -63,14 +71,22 @@ final class InboundMessages {
     /** The message if it is complete and waits, as it was on the wire. */
     private @Nullable InputStream parked;
 
-    InboundMessages(GrpcStream stream, ServedCall<Object, ?> call, @Nullable Compression compression) {
+    InboundMessages(
+            StreamEnvironment environment,
+            GrpcStream stream,
+            ServedCall<Object, ?> call,
+            @Nullable Compression compression) {
         this.stream = stream;
-        this.connection = stream.connection;
+        this.allocator = environment.channel().alloc();
+        this.memory = environment.memory();
+        this.turns = environment.turns();
+        this.windows = environment.windows();
+        this.responses = environment.responses();
         this.call = call;
         this.method = call.getMethodDescriptor();
         this.single = method.getType().clientSendsOneMessage();
         this.reader = new MessageDeframer(
-                connection.settings.messageBytesMax(), compression == null ? null : compression.decompressor());
+                environment.settings().messageBytesMax(), compression == null ? null : compression.decompressor());
     }
 
     boolean awaitsMemory() {
@@ -91,10 +107,10 @@ final class InboundMessages {
 
     private void keep(ByteBuf data) {
         if (buffer == null) {
-            buffer = connection.channel.alloc().heapBuffer(data.readableBytes());
+            buffer = allocator.heapBuffer(data.readableBytes());
         }
         if (buffered == null) {
-            buffered = connection.memory.buffered();
+            buffered = memory.buffered();
         }
         if (!buffered.tryResize(buffer.writeBytes(data).capacity())) {
             stream.fail(PortMemory.NO_ROOM);
@@ -110,7 +126,8 @@ final class InboundMessages {
     }
 
     /** Ends a wait. */
-    void resume() {
+    @Override
+    public void resume() {
         if (state != State.ENDED) {
             state = State.READING;
             deliverBuffered();
@@ -118,7 +135,7 @@ final class InboundMessages {
     }
 
     private void onGranted() {
-        connection.turns.run(this::resume);
+        turns.run(this::resume);
     }
 
     private void deliverBuffered() {
@@ -144,13 +161,10 @@ final class InboundMessages {
                 if (!tryDecode(wire)) {
                     parked = MessageDeframer.detach(wire);
                     awaitMemory();
-                } else if (state == State.READING
-                        && reader.isCompressed()
-                        && data.isReadable()
-                        && connection.turns.isOver()) {
+                } else if (state == State.READING && reader.isCompressed() && data.isReadable() && turns.isOver()) {
                     // A window of compressed messages can inflate a thousandfold.
                     state = State.DEFERRED;
-                    connection.turns.runLater(this::resume);
+                    turns.runLater(this::resume);
                 }
             }
         } catch (StatusRuntimeException e) {
@@ -168,7 +182,7 @@ final class InboundMessages {
             }
             releaseMessage();
             if (reader.length() > PortMemory.STREAM_BYTES) {
-                receiving = connection.memory.toReceive();
+                receiving = memory.toReceive();
                 if (!receiving.request(reader.length(), this::onGranted)) {
                     awaitMemory();
                     return null;
@@ -184,24 +198,24 @@ final class InboundMessages {
 
     private void awaitMemory() {
         state = State.AWAITING_MEMORY;
-        connection.windows.narrow();
+        windows.narrow();
     }
 
-    /** Returns false if the message has to wait. A compressed one is then inflated again, so that it waits small. */
+    /** Returns false if the message has to wait. A compressed message waits as it came, and is inflated again later. */
     private boolean tryDecode(InputStream wire) {
-        if (single && connection.waiting.delays(this)) {
+        if (single && responses.delays(this)) {
             return false;
         }
         InputStream message = reader.inflate(wire);
-        int bytes = StreamCall.length(message);
+        int bytes = MessageStreams.length(message);
         long objects = countObjects(message, bytes);
         boolean dense = objects > DenseRequests.INLINE_FIELDS_MAX;
         long addedBytes = (reader.isCompressed() ? bytes : 0) + objects * DenseRequests.COUNTED_OBJECT_BYTES;
         if ((single || dense) && addedBytes > PortMemory.STREAM_BYTES && decoding == null) {
-            if (!connection.memory.fitsAlone(addedBytes)) {
+            if (!memory.fitsAlone(addedBytes)) {
                 throw PortMemory.NO_ROOM.asRuntimeException();
             }
-            decoding = connection.memory.toDecode();
+            decoding = memory.toDecode();
             if (!decoding.request(addedBytes, this::onGranted)) {
                 return false;
             }
@@ -209,7 +223,7 @@ final class InboundMessages {
         call.countRequest(bytes);
         established = true;
         if (dense && method.getRequestMarshaller() instanceof DenseRequests marshaller) {
-            decodeInPool(marshaller.decoder(connection), MessageDeframer.detach(message));
+            decodeInPool(marshaller.decoder(memory), MessageDeframer.detach(message));
         } else {
             call.whileOpen(() -> pass(method.parseRequest(message)));
         }
@@ -229,11 +243,10 @@ final class InboundMessages {
     /** Later messages and the end of the input wait for this message. */
     private void decodeInPool(Executor pool, InputStream message) {
         try {
-            offloaded =
-                    OffloadedTask.start(pool, () -> method.parseRequest(message), connection.turns::submit, decoded -> {
-                        call.whileOpen(() -> pass(decoded.get()));
-                        resume();
-                    });
+            offloaded = OffloadedTask.start(pool, () -> method.parseRequest(message), turns::submit, decoded -> {
+                call.whileOpen(() -> pass(decoded.get()));
+                resume();
+            });
         } catch (RejectedExecutionException e) {
             throw PortMemory.NO_ROOM.withCause(e).asRuntimeException();
         }
@@ -269,7 +282,7 @@ final class InboundMessages {
     /** The service receives nothing more. Idempotent. */
     void stop() {
         if (state == State.AWAITING_MEMORY) {
-            connection.waiting.forget(this);
+            responses.forget(this);
         }
         if (state == State.AWAITING_MEMORY || reader.hasPartialMessage()) {
             releaseMessage();

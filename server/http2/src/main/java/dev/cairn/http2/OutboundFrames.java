@@ -7,16 +7,16 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import java.util.Map;
-import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * What a connection sends, within the client's window for the connection and the room in the socket. Confined to the
  * connection's event loop.
  *
- * <p>Of the responses that wait, a turn writes one of the {@link WriteBudget} and continues after the event loop has
- * polled all its sockets. Otherwise a connection with a large window would send a long response at once, while
- * connections whose windows are still small send one frame per poll: the more the busy clients request, the longer
- * these would wait. Responses that can be sent at once do not wait for rounds.
+ * <p>Waiting responses are written in rounds, whose length the {@link WriteBudget} sets. Between two rounds, the event
+ * loop polls all its sockets. Otherwise a connection with a large window would send a long response at once, and would
+ * starve connections whose windows are still small, which send one frame per poll. Responses that can be sent at once
+ * do not wait for a round.
  */
 final class OutboundFrames {
     private enum Round {
@@ -29,7 +29,7 @@ final class OutboundFrames {
     }
 
     final FrameWriter writer;
-    final SendQueue queue = new SendQueue();
+    final SendQueue queue;
 
     private final Channel channel;
     private final WriteBudget rounds;
@@ -42,13 +42,21 @@ final class OutboundFrames {
     private boolean flushing;
     private boolean closed;
 
-    /** @param probeTimer see {@link BandwidthProbes} */
-    OutboundFrames(ChannelHandlerContext ctx, WriteBudget rounds, PingGuard pings, Executor probeTimer) {
+    OutboundFrames(ChannelHandlerContext ctx, SendQueue queue, WriteBudget rounds, PingGuard pings) {
         this.writer = new FrameWriter(ctx);
+        this.queue = queue;
         this.channel = ctx.channel();
         this.rounds = rounds;
         this.pings = pings;
-        this.probes = new BandwidthProbes(() -> writer.ping(BandwidthProbes.PAYLOAD, true), probeTimer);
+        this.probes = new BandwidthProbes(() -> writer.ping(BandwidthProbes.PAYLOAD, true), this::afterProbeDelay);
+    }
+
+    private void afterProbeDelay(Runnable acknowledge) {
+        Runnable send = () -> {
+            acknowledge.run();
+            writer.flush();
+        };
+        channel.eventLoop().schedule(send, BandwidthProbes.DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
 
     boolean hasUnsent() {
@@ -189,7 +197,11 @@ final class OutboundFrames {
         writer.reset(id, error);
     }
 
-    /** Answers a request that does not become a call. */
+    /**
+     * Answers a request that does not become a call.
+     *
+     * @param httpStatus 0 for the usual headers of a gRPC response
+     */
     void refuse(int id, boolean endsStream, Status status, int httpStatus) {
         writer.headers(id, true, to -> {
             if (httpStatus == 0) {

@@ -22,7 +22,11 @@ final class PendingMessage {
     private final InputStream message;
     private final Runnable onClose;
     private int left;
+
+    /** The memory that is counted for this message. */
     long countedBytes;
+
+    /** The memory that other messages hold too. It is counted only once the client has stopped reading. */
     long sharedBytes;
 
     private PendingMessage(InputStream message, int length, long ownBytes, long sharedBytes, Runnable onClose) {
@@ -39,7 +43,7 @@ final class PendingMessage {
 
     static PendingMessage of(InputStream message, int length, boolean singleResponse, ConnectionMemory memory) {
         ResponseCharge charge = ResponseCharge.begin(message, length, memory);
-        // A single response keeps its call.
+        // The only response of a call keeps that call in memory while it waits.
         long ofCall = singleResponse ? PortMemory.STREAM_BYTES : 0;
         return new PendingMessage(message, length, ofCall + charge.ownBytes(), charge.sharedBytes(), charge.end());
     }
@@ -52,23 +56,11 @@ final class PendingMessage {
             prefix.position(prefix.position() + some);
             return some;
         }
-        int written = readInto(out, Math.min(most, left));
+        int written = MessageStreams.readInto(out, message, Math.min(most, left));
         if (written <= 0) {
             throw new EOFException("response message is " + left + " bytes shorter than its length");
         }
         left -= written;
-        return written;
-    }
-
-    /** A message that can fill a buffer directly needs no copy through an array. */
-    private int readInto(ByteBuf out, int most) throws IOException {
-        return message instanceof WireMessage wire ? readInto(out, wire, most) : out.writeBytes(message, most);
-    }
-
-    static int readInto(ByteBuf out, WireMessage message, int most) throws IOException {
-        out.ensureWritable(most);
-        int written = message.read(out.nioBuffer(out.writerIndex(), most));
-        out.writerIndex(out.writerIndex() + Math.max(0, written));
         return written;
     }
 
@@ -82,6 +74,6 @@ final class PendingMessage {
 
     void close() {
         onClose.run();
-        StreamCall.discard(message);
+        MessageStreams.discard(message);
     }
 }

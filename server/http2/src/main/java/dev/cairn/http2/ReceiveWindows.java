@@ -24,13 +24,22 @@ final class ReceiveWindows {
     /** Enough for the length of a message, and for a small request. */
     static final int NARROW_BYTES = 2048;
 
+    /** A stream that receives data. */
+    interface Receiver {
+        /** Whether the request cannot go on before memory is free. */
+        boolean awaitsMemory();
+
+        /** Reopens the stream's window if the stream can take more data. */
+        void updateReceiveWindow();
+    }
+
     private final FrameWriter writer;
     private final Turns turns;
-    private final Collection<ConnectionStream> streams;
+    private final Collection<? extends Receiver> streams;
     private int initialBytes = STREAM_BYTES;
     private int consumedBytes;
 
-    ReceiveWindows(FrameWriter writer, Turns turns, Collection<ConnectionStream> streams) {
+    ReceiveWindows(FrameWriter writer, Turns turns, Collection<? extends Receiver> streams) {
         this.writer = writer;
         this.turns = turns;
         this.streams = streams;
@@ -54,7 +63,7 @@ final class ReceiveWindows {
         if (initialBytes != NARROW_BYTES) {
             announce(NARROW_BYTES);
             // The setting also shrinks the windows of the streams that may go on.
-            streams.forEach(ConnectionStream::updateReceiveWindow);
+            streams.forEach(Receiver::updateReceiveWindow);
             widenLater();
         }
     }
@@ -65,7 +74,7 @@ final class ReceiveWindows {
     }
 
     private void widen() {
-        if (streams.stream().anyMatch(ConnectionStream::awaitsMemory)) {
+        if (streams.stream().anyMatch(Receiver::awaitsMemory)) {
             widenLater();
         } else {
             announce(STREAM_BYTES);

@@ -25,10 +25,17 @@ final class SendQueue {
         }
     }
 
+    /** A stream with data to send. */
+    interface Sender {
+        /** Writes at most one frame, and returns the length of its data. */
+        int writeSome();
+
+        boolean isClosed();
+    }
+
     private static final Priority[] PRIORITIES = Priority.values();
 
-    private final List<Queue<ConnectionStream>> queues =
-            List.of(new ArrayDeque<>(1), new ArrayDeque<>(1), new ArrayDeque<>(1));
+    private final List<Queue<Sender>> queues = List.of(new ArrayDeque<>(1), new ArrayDeque<>(1), new ArrayDeque<>(1));
     private int size;
     private int current;
     private int turnBytesLeft;
@@ -42,7 +49,7 @@ final class SendQueue {
         return size == 0;
     }
 
-    void add(ConnectionStream stream, Priority priority) {
+    void add(Sender stream, Priority priority) {
         queues.get(priority.ordinal()).add(stream);
         size++;
     }
@@ -61,8 +68,8 @@ final class SendQueue {
 
     void removeEnded() {
         size = 0;
-        for (Queue<ConnectionStream> queue : queues) {
-            queue.removeIf(ConnectionStream::isClosed);
+        for (Queue<Sender> queue : queues) {
+            queue.removeIf(Sender::isClosed);
             size += queue.size();
         }
     }

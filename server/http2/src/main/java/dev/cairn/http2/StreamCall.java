@@ -2,21 +2,18 @@ package dev.cairn.http2;
 
 import dev.cairn.serving.ServedCall;
 import dev.cairn.serving.WireMessage;
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Grpc;
-import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.SecurityLevel;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The service's side of a call. As grpc-java requires, only one thread at a time may call it, but not always the same
@@ -29,8 +26,6 @@ import org.slf4j.LoggerFactory;
 final class StreamCall<Q, A> extends ServedCall<Q, A> {
     /** {@link #isReady} is false while at least this many bytes of responses are queued. */
     private static final int READY_BYTES = 32 << 10;
-
-    private static final Logger LOG = LoggerFactory.getLogger(StreamCall.class);
 
     /** How far the service has come with its response. The event loop, and so the call's state, may lag behind. */
     private enum Sent {
@@ -56,10 +51,11 @@ final class StreamCall<Q, A> extends ServedCall<Q, A> {
     StreamCall(
             GrpcStream stream,
             ServerMethodDefinition<Q, A> method,
+            Attributes attributes,
             Context.CancellableContext context,
             @Nullable String authority,
             @Nullable Compression compression) {
-        super(method, stream.connection.attributes, context);
+        super(method, attributes, context);
         this.stream = stream;
         this.authority = authority;
         this.singleResponse = method.getMethodDescriptor().getType().serverSendsOneMessage();
@@ -104,7 +100,7 @@ final class StreamCall<Q, A> extends ServedCall<Q, A> {
             return;
         }
         InputStream bytes = encoded(response);
-        waiting.addAndGet(MessageDeframer.PREFIX_BYTES + length(bytes));
+        waiting.addAndGet(MessageDeframer.PREFIX_BYTES + MessageStreams.length(bytes));
         stream.onLoop(() -> stream.sendMessage(bytes));
     }
 
@@ -119,7 +115,7 @@ final class StreamCall<Q, A> extends ServedCall<Q, A> {
         // Work that is still queued may keep this call after its end, but must not keep the response.
         message = null;
         if (response != null && !status.isOk()) {
-            discard(response);
+            MessageStreams.discard(response);
             response = null;
         }
         if (response == null && status.isOk() && singleResponse) {
@@ -128,7 +124,7 @@ final class StreamCall<Q, A> extends ServedCall<Q, A> {
             return;
         }
         if (response != null) {
-            waiting.addAndGet(MessageDeframer.PREFIX_BYTES + length(response));
+            waiting.addAndGet(MessageDeframer.PREFIX_BYTES + MessageStreams.length(response));
         }
         InputStream last = response;
         stream.onLoop(() -> stream.respond(first, last, status, trailers));
@@ -146,49 +142,11 @@ final class StreamCall<Q, A> extends ServedCall<Q, A> {
     }
 
     private InputStream encoded(A response) {
-        InputStream bytes = sized(getMethodDescriptor().streamResponse(response));
+        InputStream bytes = MessageStreams.sized(getMethodDescriptor().streamResponse(response));
         try {
             return compression == null ? bytes : compression.compress(bytes);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    /** Closes a message that is not sent. */
-    static void discard(InputStream message) {
-        try {
-            message.close();
-        } catch (IOException e) {
-            LOG.atWarn()
-                    .setMessage("failed to close response message")
-                    .setCause(e)
-                    .log();
-        }
-    }
-
-    /** Returns the message with a length that is known before it is written. */
-    private static InputStream sized(InputStream bytes) {
-        if (bytes instanceof KnownLength) {
-            return bytes;
-        }
-        try (bytes) {
-            return new KnownBytes(bytes.readAllBytes());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    static int length(InputStream sized) {
-        try {
-            return sized.available();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static final class KnownBytes extends ByteArrayInputStream implements KnownLength {
-        KnownBytes(byte[] bytes) {
-            super(bytes);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ConnectionMemory;
 import dev.cairn.serving.Holding;
 import dev.cairn.serving.PortMemory;
 import io.grpc.Context;
@@ -7,39 +8,45 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
+import io.grpc.netty.shaded.io.netty.util.collection.IntObjectMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a call or an HTTP request of the headers of a new stream, or refuses it. Confined to the event loop. */
+/** Starts a call or an HTTP request from the headers of a new stream, or refuses it. Confined to the event loop. */
 final class StreamOpener {
     /** The memory of a decoded header, without its name and value. */
     private static final int HEADER_BYTES = 48;
 
-    private final GrpcConnections owner;
-    private final GrpcConnection connection;
-    private final @Nullable HttpRequestHandler httpHandler;
+    private final IntObjectMap<ConnectionStream> streams;
+    private final PortServices services;
+    private final StreamEnvironment environment;
+    private final ConnectionMemory memory;
+    private final OutboundFrames out;
 
-    StreamOpener(GrpcConnections owner, GrpcConnection connection, @Nullable HttpRequestHandler httpHandler) {
-        this.owner = owner;
-        this.connection = connection;
-        this.httpHandler = httpHandler;
+    StreamOpener(IntObjectMap<ConnectionStream> streams, PortServices services, StreamEnvironment environment) {
+        this.streams = streams;
+        this.services = services;
+        this.environment = environment;
+        this.memory = environment.memory();
+        this.out = environment.out();
     }
 
     void open(int id, Http2Headers decoded, boolean endsStream) throws Http2ProtocolException {
-        if (connection.streams.size() >= connection.settings.concurrentStreamsMax()) {
+        if (streams.size() >= environment.settings().concurrentStreamsMax()) {
             throw Http2ProtocolException.ofStream(
                     id, Http2.REFUSED_STREAM, "maximum number of concurrent streams exceeded");
         }
-        Holding held = connection.memory.longLived();
+        Holding held = memory.longLived();
         if (!held.tryResize(PortMemory.STREAM_BYTES + checkedBytes(id, decoded))) {
-            connection.out.refuse(
+            out.refuse(
                     id,
                     endsStream,
                     PortMemory.NO_ROOM,
                     HttpRequestHead.isGrpc(decoded) ? 0 : HttpRequestStream.NO_ROOM);
             return;
         }
+        HttpRequestHandler httpHandler = services.httpHandler();
         boolean started = false;
         try {
             ConnectionStream stream = httpHandler != null && !HttpRequestHead.isGrpc(decoded)
@@ -74,8 +81,8 @@ final class StreamOpener {
             int id, HttpRequestHandler httpHandler, Http2Headers decoded, Holding held, boolean endsStream)
             throws Http2ProtocolException {
         HttpRequestStream stream =
-                new HttpRequestStream(connection, httpHandler, id, HttpRequestHead.of(id, decoded), held);
-        connection.streams.put(id, stream);
+                new HttpRequestStream(environment, httpHandler, id, HttpRequestHead.of(id, decoded), held);
+        streams.put(id, stream);
         if (endsStream) {
             stream.end();
         } else {
@@ -91,15 +98,14 @@ final class StreamOpener {
         try {
             head = RequestHead.of(id, decoded);
         } catch (RequestHead.InvalidCallException e) {
-            connection.out.refuse(id, endsStream, Status.INTERNAL.withDescription(e.getMessage()), e.httpStatus());
+            out.refuse(id, endsStream, Status.INTERNAL.withDescription(e.getMessage()), e.httpStatus());
             return null;
         }
         Compression compression = null;
         if (head.encoding() != null && !"identity".equals(head.encoding())) {
-            compression = Compression.of(
-                    head.encoding(), connection.memory.responseLanes().account());
+            compression = Compression.of(head.encoding(), memory.responseLanes().account());
             if (compression == null) {
-                connection.out.refuse(
+                out.refuse(
                         id,
                         endsStream,
                         Status.UNIMPLEMENTED.withDescription(
@@ -108,18 +114,17 @@ final class StreamOpener {
                 return null;
             }
         }
-        ServerMethodDefinition<?, ?> method = owner.methods().lookupMethod(head.method(), head.authority());
+        ServerMethodDefinition<?, ?> method = services.methods().lookupMethod(head.method(), head.authority());
         if (method == null) {
-            connection.out.refuse(
-                    id, endsStream, Status.UNIMPLEMENTED.withDescription("unknown method " + head.method()), 0);
+            out.refuse(id, endsStream, Status.UNIMPLEMENTED.withDescription("unknown method " + head.method()), 0);
             return null;
         }
-        ServerStreamTracer tracer = owner.tracers().newServerStreamTracer(head.method(), head.metadata());
+        ServerStreamTracer tracer = services.tracers().newServerStreamTracer(head.method(), head.metadata());
         Context.CancellableContext context = contextOf(tracer, head.timeoutNanos());
-        GrpcStream stream = new GrpcStream(connection, id, head, method, tracer, context, compression, held);
-        connection.streams.put(id, stream);
+        GrpcStream stream = new GrpcStream(environment, id, head, method, tracer, context, compression, held);
+        streams.put(id, stream);
         if (head.timeoutNanos() >= 0) {
-            context.addListener(late -> connection.turns.onLoop(() -> expire(stream)), Runnable::run);
+            context.addListener(late -> environment.turns().onLoop(() -> expire(stream)), Runnable::run);
         }
         stream.start(head.metadata());
         if (endsStream) {
@@ -129,17 +134,19 @@ final class StreamOpener {
     }
 
     private Context.CancellableContext contextOf(ServerStreamTracer tracer, long timeoutNanos) {
-        Context context = tracer.filterContext(owner.context());
+        Context context = tracer.filterContext(services.context());
         return timeoutNanos < 0
                 ? context.withCancellation()
-                : context.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS, connection.channel.eventLoop());
+                : context.withDeadlineAfter(
+                        timeoutNanos,
+                        TimeUnit.NANOSECONDS,
+                        environment.channel().eventLoop());
     }
 
     /** Called when the context of a call ends. If the call is still open, its deadline has passed. */
     private void expire(GrpcStream stream) {
-        if (connection.streams.get(stream.id) == stream) {
-            connection.resetStream(
-                    stream, Http2.CANCEL, Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"));
+        if (streams.get(stream.id) == stream) {
+            stream.reset(Http2.CANCEL, Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"));
         }
     }
 }

@@ -34,6 +34,10 @@ final class Turns {
         this.readingNanos = readingNanos;
     }
 
+    EventLoop eventLoop() {
+        return loop;
+    }
+
     /** Whether the caller is the event loop. Thread-safe. */
     boolean isOnLoop() {
         return wakeups.onLoop();

@@ -17,12 +17,30 @@ final class WaitingResponses {
     /** The delayed calls that start between two polls of the sockets. */
     private static final int STARTS_PER_TURN = 16;
 
+    /** A stream whose response may wait. */
+    interface Responder {
+        /**
+         * Resets the stream if its client has stopped reading and memory is short.
+         *
+         * @param connectionSent whether the client has taken data of any stream since the last check
+         */
+        void checkStall(boolean connectionSent);
+
+        /** The connection is no longer full of responses. */
+        void onRoom();
+    }
+
+    /** A call whose request is kept from its service until there is room for a response. */
+    interface DelayedCall {
+        void resume();
+    }
+
     private final Channel channel;
     private final ConnectionMemory memory;
     private final Turns turns;
     private final OutboundFrames out;
-    private final Collection<ConnectionStream> streams;
-    private final Set<InboundMessages> delayedCalls = new LinkedHashSet<>();
+    private final Collection<? extends Responder> streams;
+    private final Set<DelayedCall> delayedCalls = new LinkedHashSet<>();
     private boolean startScheduled;
     private boolean roomAwaited;
     private boolean checkScheduled;
@@ -34,7 +52,7 @@ final class WaitingResponses {
             ConnectionMemory memory,
             Turns turns,
             OutboundFrames out,
-            Collection<ConnectionStream> streams) {
+            Collection<? extends Responder> streams) {
         this.channel = channel;
         this.memory = memory;
         this.turns = turns;
@@ -42,7 +60,7 @@ final class WaitingResponses {
         this.streams = streams;
     }
 
-    /** Has the waiting responses checked, again and again until there are none. */
+    /** Schedules a check for stalls. Each stream whose response still waits then schedules the next one. */
     void scheduleCheck() {
         if (!checkScheduled && !streams.isEmpty()) {
             checkScheduled = true;
@@ -70,7 +88,7 @@ final class WaitingResponses {
     }
 
     /** Returns true if the call must not reach its service yet. It is resumed when there is room for its response. */
-    boolean delays(InboundMessages call) {
+    boolean delays(DelayedCall call) {
         if (!memory.holdsBackCalls()) {
             return false;
         }
@@ -79,7 +97,7 @@ final class WaitingResponses {
         return true;
     }
 
-    void forget(InboundMessages call) {
+    void forget(DelayedCall call) {
         delayedCalls.remove(call);
     }
 
@@ -96,7 +114,7 @@ final class WaitingResponses {
         }
         if (roomAwaited && !memory.holdsBackStreams()) {
             roomAwaited = false;
-            streams.forEach(ConnectionStream::onRoom);
+            streams.forEach(Responder::onRoom);
         }
         if (roomAwaited || !delayedCalls.isEmpty()) {
             scheduleCheck();
@@ -109,7 +127,7 @@ final class WaitingResponses {
 
     private void startCalls() {
         for (int i = 0; i < STARTS_PER_TURN && canStartCall() && (i == 0 || !turns.isOver()); i++) {
-            InboundMessages call = delayedCalls.iterator().next();
+            DelayedCall call = delayedCalls.iterator().next();
             delayedCalls.remove(call);
             call.resume();
         }

@@ -87,6 +87,7 @@ final class EchoServer implements AutoCloseable {
     final AtomicInteger counted = new AtomicInteger();
 
     final MemoryAccount responses;
+    final GrpcSettings settings;
     final GrpcConnections connections;
     private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final ExecutorService others = Executors.newFixedThreadPool(2);
@@ -129,7 +130,7 @@ final class EchoServer implements AutoCloseable {
                 };
             }
         };
-        GrpcSettings settings = new GrpcSettings(
+        settings = new GrpcSettings(
                 MESSAGE_BYTES_MAX,
                 1 << 16,
                 100,

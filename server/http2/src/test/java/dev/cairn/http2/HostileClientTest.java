@@ -168,7 +168,7 @@ class HostileClientTest {
     @Test
     void shouldRefuseStreamsBeyondTheLimit() throws IOException {
         try (RawClient client = new RawClient(server.port()).greeted()) {
-            int streams = server.connections.settings().concurrentStreamsMax();
+            int streams = server.settings.concurrentStreamsMax();
             for (int i = 0; i <= streams; i++) {
                 client.call(2 * i + 1, "/test.Echo/Talk", false);
             }

@@ -123,13 +123,7 @@ class WriteBudgetTest {
             rounds();
         }
         assertThat(server.ended).hasSize(999);
-        assertThat(channel.pipeline()
-                        .get(ConnectionHandler.class)
-                        .connection
-                        .out
-                        .queue
-                        .size())
-                .isLessThan(3);
+        assertThat(channel.pipeline().get(GrpcConnection.class).queuedStreams()).isLessThan(3);
     }
 
     /** On a slow link, the socket is full nearly all the time, and the client still has to renew its leases. */
