@@ -1,6 +1,7 @@
 package dev.cairn.client;
 
 import dev.cairn.clientcore.BlockingClient;
+import dev.cairn.clientcore.ClientTime;
 import dev.cairn.crypto.tls.ApplicationTls;
 import dev.cairn.remote.MemberUrl;
 import dev.cairn.remote.RemoteCluster;
@@ -160,7 +161,7 @@ public final class EtcdClientBuilder {
 
     /** See {@link EtcdClient#withTimeout}. */
     public EtcdClientBuilder timeout(Duration limit) {
-        timeout = BlockingClient.positive(limit);
+        timeout = ClientTime.positive(limit);
         return this;
     }
 
@@ -172,7 +173,7 @@ public final class EtcdClientBuilder {
 
     /** See {@link EtcdClient#withSessionTtl}. */
     public EtcdClientBuilder sessionTtl(Duration ttl) {
-        sessionTtl = BlockingClient.positive(ttl);
+        sessionTtl = ClientTime.positive(ttl);
         return this;
     }
 

@@ -30,103 +30,108 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** The client whose methods do not block. Immutable. */
-record AsyncClient(ClientOperations caller) implements AsyncEtcdClient {
+record AsyncClient(ClientOperations operations) implements AsyncEtcdClient {
     @Override
     public CompletableFuture<Optional<KeyValue>> get(String key) {
-        return caller.request(caller.range(Query.key(key)).map(Page::first)).async();
+        return operations
+                .request(EtcdCalls.range(operations.caller(), Query.key(key)).map(Page::first))
+                .async();
     }
 
     @Override
     public CompletableFuture<Page> get(Query query) {
-        return caller.get(query).async();
+        return operations.get(query).async();
     }
 
     @Override
     public CompletableFuture<Long> count(KeyRange keys) {
-        return caller.count(keys).async();
+        return operations.count(keys).async();
     }
 
     @Override
     public CompletableFuture<Page> select(Selection selection) {
-        return caller.select(selection).async();
+        return operations.select(selection).async();
     }
 
     @Override
     public CompletableFuture<List<KeyValue>> scan(Query query) {
-        return caller.request(caller.range(query.limit(Integer.MAX_VALUE)).map(Page::keyValues))
+        return operations
+                .request(EtcdCalls.range(operations.caller(), query.limit(Integer.MAX_VALUE))
+                        .map(Page::keyValues))
                 .async();
     }
 
     @Override
     public CompletableFuture<Long> put(Op.Put put) {
-        return caller.put(put).async();
+        return operations.put(put).async();
     }
 
     @Override
     public CompletableFuture<Boolean> delete(String key) {
-        return caller.request(caller.delete(KeyRange.key(key)).map(deleted -> deleted > 0))
+        return operations
+                .request(operations.delete(KeyRange.key(key)).map(deleted -> deleted > 0))
                 .async();
     }
 
     @Override
     public CompletableFuture<Long> delete(KeyRange keys) {
-        return caller.request(caller.delete(keys)).async();
+        return operations.request(operations.delete(keys)).async();
     }
 
     @Override
     public CompletableFuture<TxnResult> commit(Txn txn) {
-        return caller.commit(txn).async();
+        return operations.commit(txn).async();
     }
 
     @Override
     public CompletableFuture<NestedTxn.Result> commitNested(NestedTxn txn) {
-        return caller.commitNested(txn).async();
+        return operations.commitNested(txn).async();
     }
 
     @Override
     public CompletableFuture<Void> compact(long revision) {
-        return caller.compact(revision).async();
+        return operations.compact(revision).async();
     }
 
     @Override
     public CompletableFuture<Watch<List<Event>>> watch(KeyRange keys, WatchOption... options) {
         List<WatchOption> chosen = List.of(options);
-        return Handover.start(() -> caller.watch(keys, chosen));
+        return Handover.start(() -> operations.watch(keys, chosen));
     }
 
     @Override
     public CompletableFuture<Watch<Changes>> changes(WatchQuery query) {
-        return Handover.start(() -> caller.changes(query));
+        return Handover.start(() -> operations.changes(query));
     }
 
     @Override
     public CompletableFuture<KeyCache> cache(String prefix) {
-        return Handover.start(() -> caller.cache(prefix));
+        return Handover.start(() -> operations.cache(prefix));
     }
 
     @Override
     public CompletableFuture<Lease> lease() {
-        return Handover.start(caller::lease);
+        return Handover.start(operations::lease);
     }
 
     @Override
     public <T> CompletableFuture<T> withLock(
             String name, Duration wait, Function<? super Lock, ? extends CompletionStage<T>> work) {
-        return LockScope.start(caller, name, wait, work);
+        return LockScope.start(operations, name, wait, work);
     }
 
     @Override
     public CompletableFuture<Optional<String>> leader(String election) {
-        return caller.leader(election).async();
+        return operations.leader(election).async();
     }
 
     @Override
     public AsyncLeases leases() {
-        return new NonBlockingLeases(new EngineCalls(caller));
+        return new NonBlockingLeases(new EngineCalls(operations.caller()));
     }
 
     @Override
     public AsyncEtcdAdmin admin() {
-        return new NonBlockingAdmin(new EngineCalls(caller));
+        return new NonBlockingAdmin(new EngineCalls(operations.caller()));
     }
 }

@@ -30,15 +30,20 @@ abstract class BackgroundActivity implements Activity {
         return ended.newFuture();
     }
 
+    /** Tells the application whether the activity has ended in order, or by a failure of the member or the client. */
     final void announceEnd() {
-        connection.announceEnd(ended);
+        if (connection.hasFailed()) {
+            ended.fail(new EtcdException(Reason.CLOSED, connection.closedText()));
+        } else {
+            ended.complete(null);
+        }
     }
 
     /**
      * Returns whether the failure is the program's own, which no operator will mend: its data is too large, or it calls
      * a member in its own JVM without the user that the member demands.
      */
-    static boolean isFinal(ClientOperations caller, EtcdException failure) {
+    static boolean isFinal(ClientContext caller, EtcdException failure) {
         boolean hasIdentity =
                 caller.login().hasUser() || caller.connection().endpoints.isRemote();
         return failure.reason() == Reason.TOO_LARGE || (failure.reason() == Reason.DENIED && !hasIdentity);

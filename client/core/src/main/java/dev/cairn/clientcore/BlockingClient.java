@@ -50,26 +50,31 @@ import java.util.stream.StreamSupport;
 
 /** The blocking client. Immutable. */
 public final class BlockingClient implements EtcdClient {
-    private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(10);
-
     /** The default TTL of a session is the same as in {@code etcdctl lock}. */
     private static final long SESSION_TTL_SECONDS_DEFAULT = 10;
 
-    final ClientOperations caller;
+    final ClientContext caller;
+    final ClientOperations operations;
 
     /** Creates a client without a login. */
     public BlockingClient(Connection connection) {
-        this(new ClientOperations(
-                connection, Login.anonymous(), TIMEOUT_DEFAULT, SESSION_TTL_SECONDS_DEFAULT, Scope.newRoot(), null));
+        this(new ClientContext(
+                connection,
+                Login.anonymous(),
+                ClientTime.TIMEOUT_DEFAULT,
+                SESSION_TTL_SECONDS_DEFAULT,
+                Scope.newRoot(),
+                null));
     }
 
-    private BlockingClient(ClientOperations caller) {
+    private BlockingClient(ClientContext caller) {
         this.caller = caller;
+        this.operations = new ClientOperations(caller);
     }
 
     /** Logs in now, in the background, unless the token is still accepted. */
     public void refreshLogin() {
-        var unused = caller.request(caller.catchUp()).async();
+        var unused = operations.request(EtcdCalls.catchUp(caller)).async();
     }
 
     /** Returns a client with these settings whose {@link #close} ends the connection. */
@@ -79,17 +84,17 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public Page get(Query query) {
-        return caller.get(query).await();
+        return operations.get(query).await();
     }
 
     @Override
     public long count(KeyRange keys) {
-        return caller.count(keys).await();
+        return operations.count(keys).await();
     }
 
     @Override
     public Page select(Selection selection) {
-        return caller.select(selection).await();
+        return operations.select(selection).await();
     }
 
     @Override
@@ -132,7 +137,7 @@ public final class BlockingClient implements EtcdClient {
     /** Reads a shorter page if the values are too large for a full one. */
     private Page getFitting(Query query) {
         try {
-            return caller.request(caller.range(query)).await();
+            return operations.request(EtcdCalls.range(caller, query)).await();
         } catch (EtcdException e) {
             if (e.reason() != EtcdException.Reason.TOO_LARGE || query.limit() == 1) {
                 throw e;
@@ -143,32 +148,32 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public long put(Op.Put put) {
-        return caller.put(put).await();
+        return operations.put(put).await();
     }
 
     @Override
     public long delete(KeyRange keys) {
-        return caller.request(caller.delete(keys)).await();
+        return operations.request(operations.delete(keys)).await();
     }
 
     @Override
     public TxnResult commit(Txn txn) {
-        return caller.commit(txn).await();
+        return operations.commit(txn).await();
     }
 
     @Override
     public NestedTxn.Result commitNested(NestedTxn txn) {
-        return caller.commitNested(txn).await();
+        return operations.commitNested(txn).await();
     }
 
     @Override
     public void compact(long revision) {
-        caller.compact(revision).await();
+        operations.compact(revision).await();
     }
 
     @Override
     public Watch<List<Event>> watch(KeyRange keys, WatchOption... options) {
-        return caller.watch(keys, List.of(options)).await();
+        return operations.watch(keys, List.of(options)).await();
     }
 
     @Override
@@ -176,12 +181,12 @@ public final class BlockingClient implements EtcdClient {
         if (afterRevision < 0) {
             throw new IllegalArgumentException("the revision must not be negative: " + afterRevision);
         }
-        return caller.watch(keys, afterRevision, List.of(options));
+        return operations.watch(keys, afterRevision, List.of(options));
     }
 
     @Override
     public Watch<Changes> changes(WatchQuery query) {
-        return caller.changes(query).await();
+        return operations.changes(query).await();
     }
 
     @Override
@@ -207,18 +212,19 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public KeyCache cache(String prefix) {
-        return caller.cache(prefix).await();
+        return operations.cache(prefix).await();
     }
 
     @Override
     public Lease lease() {
-        return caller.lease().await();
+        return operations.lease().await();
     }
 
     @Override
     public KeptKey keep(String key, String value) {
         Keeper keeper = new Keeper(caller, key, value);
-        return caller.request(keeper.firstWrite().map(kept -> caller.own(keeper)))
+        return operations
+                .request(keeper.firstWrite().map(kept -> caller.own(keeper)))
                 .orDispose(kept -> keeper.abort())
                 .await();
     }
@@ -230,18 +236,18 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException {
-        return caller.tryLock(name, wait).awaitInterruptibly();
+        return operations.tryLock(name, wait).awaitInterruptibly();
     }
 
     @Override
     public <T, E extends Exception> T withLock(String name, Duration wait, LockedWork<T, E> work)
             throws E, InterruptedException, TimeoutException {
-        return LockScope.run(caller, name, wait, work);
+        return LockScope.run(operations, name, wait, work);
     }
 
     @Override
     public Leadership campaign(String election, String value) throws InterruptedException {
-        return caller.acquire(election, value, Leadership.class).awaitInterruptibly();
+        return operations.acquire(election, value, Leadership.class).awaitInterruptibly();
     }
 
     @Override
@@ -253,7 +259,7 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public Optional<String> leader(String election) {
-        return caller.leader(election).await();
+        return operations.leader(election).await();
     }
 
     @Override
@@ -290,7 +296,7 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public AsyncEtcdClient async() {
-        return new AsyncClient(caller);
+        return new AsyncClient(operations);
     }
 
     @Override
@@ -305,12 +311,12 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public BlockingClient withTimeout(Duration timeout) {
-        return derive(caller.withTimeout(positive(timeout)));
+        return derive(caller.withTimeout(ClientTime.positive(timeout)));
     }
 
     @Override
     public BlockingClient withSessionTtl(Duration ttl) {
-        return derive(caller.withSessionTtl(ClientOperations.secondsOf(positive(ttl))));
+        return derive(caller.withSessionTtl(ClientTime.secondsOf(ClientTime.positive(ttl))));
     }
 
     @Override
@@ -318,20 +324,12 @@ public final class BlockingClient implements EtcdClient {
         return derive(caller.withExecutor(Objects.requireNonNull(executor, "executor")));
     }
 
-    private BlockingClient derive(ClientOperations settings) {
+    private BlockingClient derive(ClientContext settings) {
         return new BlockingClient(settings.withScope(caller.scope().newChild()));
     }
 
     @Override
     public void close() {
         caller.connection().closeIfRemote(caller.scope());
-    }
-
-    /** @throws IllegalArgumentException if the duration is zero or negative */
-    public static Duration positive(Duration duration) {
-        if (duration.isNegative() || duration.isZero()) {
-            throw new IllegalArgumentException("the duration must be positive: " + duration);
-        }
-        return duration;
     }
 }

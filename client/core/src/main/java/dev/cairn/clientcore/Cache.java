@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Shows a {@link Mirror} to the application. The methods of {@link KeyCache} are for any thread. */
 final class Cache extends BackgroundActivity implements KeyCache {
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final KeyRange keys;
     private final ClientThread.Timer pause;
     private final Mirror mirror;
@@ -29,7 +29,7 @@ final class Cache extends BackgroundActivity implements KeyCache {
     /** The error with which the cluster currently refuses the mirror, or null. */
     private volatile @Nullable EtcdException refusal;
 
-    Cache(ClientOperations caller, KeyRange keys) {
+    Cache(ClientContext caller, KeyRange keys) {
         super(caller.connection());
         this.keys = keys;
         this.mirror = new Mirror(caller, Query.of(keys), this::changed, this::failed);

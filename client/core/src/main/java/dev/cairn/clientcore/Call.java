@@ -39,7 +39,7 @@ final class Call<Q, R, T> extends AsyncOperation<T> implements Exchange.Handler<
     /** The time at which the call began. It is negative before that. */
     private long begunNanos = -1;
 
-    Call(ClientOperations caller, MethodDescriptor<Q, R> method, Q request, Kind kind, Function<R, T> conversion) {
+    Call(ClientContext caller, MethodDescriptor<Q, R> method, Q request, Kind kind, Function<R, T> conversion) {
         this.connection = caller.connection();
         this.request = request;
         this.type = Counters.typeOf(method);
@@ -47,7 +47,15 @@ final class Call<Q, R, T> extends AsyncOperation<T> implements Exchange.Handler<
         this.conversion = conversion;
         this.exchange = new Exchange<>(caller, method, kind != Kind.LOCAL_READ, this);
         this.patience = connection.thread.newTimer(this::retryUnanswered);
-        this.patienceNanos = Math.max(PATIENCE_NANOS_MIN, ClientOperations.nanosOf(caller.timeout()));
+        this.patienceNanos = Math.max(PATIENCE_NANOS_MIN, ClientTime.nanosOf(caller.timeout()));
+    }
+
+    static <Q, R> Call<Q, R, R> repeatable(ClientContext caller, MethodDescriptor<Q, R> method, Q request) {
+        return new Call<>(caller, method, request, Kind.REPEATABLE, Function.identity());
+    }
+
+    static <Q, R> Call<Q, R, R> write(ClientContext caller, MethodDescriptor<Q, R> method, Q request) {
+        return new Call<>(caller, method, request, Kind.WRITE, Function.identity());
     }
 
     /**

@@ -21,7 +21,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
     /** The pause before the next campaign keeps a callback that throws, or a full store, from causing a busy loop. */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final String election;
     private final String value;
     private final Consumer<? super Leadership> onElected;
@@ -39,7 +39,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
     private volatile boolean closed;
 
     Candidate(
-            ClientOperations caller,
+            ClientContext caller,
             String election,
             String value,
             Consumer<? super Leadership> onElected,
@@ -56,7 +56,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
 
     @Override
     public void start() {
-        contender = new LockAcquisition(caller, election, value, ClientOperations.FOREVER);
+        contender = new LockAcquisition(caller, election, value, ClientTime.FOREVER);
         contender.start(won -> new Term(won.orElseThrow()).begin(), this::failed);
     }
 
@@ -101,7 +101,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
         connection.thread.execute(this::withdraw);
         if (current != null && current.thread != Thread.currentThread()) {
             try {
-                current.resigned.await(ClientOperations.nanosOf(caller.timeout()), TimeUnit.NANOSECONDS);
+                current.resigned.await(ClientTime.nanosOf(caller.timeout()), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 // The resignation goes on in the background.
                 Thread.currentThread().interrupt();
@@ -115,7 +115,7 @@ final class Candidate extends BackgroundActivity implements Candidacy {
         if (current == null) {
             abort();
         } else if (!patience.isSet()) {
-            patience.set(ClientOperations.nanosOf(caller.timeout()));
+            patience.set(ClientTime.nanosOf(caller.timeout()));
             current.end();
         }
     }

@@ -16,7 +16,7 @@ final class ChangeSource implements ItemSource<Changes> {
     private final Queue<Long> progress = new ArrayDeque<>(1);
 
     /** @param query must name the revision after which the watch begins */
-    ChangeSource(ClientOperations caller, WatchQuery query) {
+    ChangeSource(ClientContext caller, WatchQuery query) {
         stream = new ResumingWatch(caller, query.keys(), query.afterRevision().orElseThrow(), query.previousValues());
         if (query.filter() == WatchQuery.Filter.PUTS) {
             stream.exclude(WatchCreateRequest.FilterType.NODELETE);

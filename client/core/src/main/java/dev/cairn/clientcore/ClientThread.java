@@ -79,8 +79,8 @@ final class ClientThread implements Executor {
     }
 
     /**
-     * Runs the next timer or task, and returns how long there is nothing to do. Timers go first, so that no flood of
-     * calls delays a loss.
+     * Runs the next timer or task, and returns how long there is nothing to do. Timers run before tasks, so that
+     * many calls cannot delay the notice that a lease or lock is lost.
      */
     long runNext() {
         synchronized (turn) {

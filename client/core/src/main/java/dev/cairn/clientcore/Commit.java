@@ -5,6 +5,8 @@ import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.NestedTxn;
 import dev.cairn.client.Op;
 import dev.cairn.client.Page;
+import dev.cairn.client.Txn;
+import dev.cairn.client.TxnResult;
 import dev.cairn.client.TxnStep;
 import dev.cairn.clientcore.ExpiryLeases.Grant;
 import dev.cairn.clientcore.txn.TxnReads;
@@ -24,7 +26,7 @@ import java.util.function.Consumer;
  * reads the rest of its partial pages, and can no longer fail.
  */
 final class Commit extends AsyncOperation<NestedTxn.Result> {
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final NestedTxn txn;
     private final TxnRequest withoutLeases;
     private final List<TxnStep> operations;
@@ -35,12 +37,18 @@ final class Commit extends AsyncOperation<NestedTxn.Result> {
     /** Whether the transaction has run, and a {@link RemainingPages} completes one of its pages. */
     private boolean listing;
 
-    Commit(ClientOperations caller, NestedTxn txn) {
+    Commit(ClientContext caller, NestedTxn txn) {
         this.caller = caller;
         this.operations = TxnTrees.leaves(txn);
         this.txn = TxnReads.prepare(txn, operations);
         this.withoutLeases = ApiMessages.txn(this.txn);
         this.generation = caller.connection().generation();
+    }
+
+    /** Returns a transaction without nested ones, limited to the client's timeout. */
+    static TimedOperation<TxnResult> timed(ClientContext caller, Txn txn) {
+        AsyncOperation<TxnResult> commit = new Commit(caller, TxnTrees.of(txn)).map(TxnTrees::flat);
+        return new TimedOperation<>(caller, commit).writing(txn.success()).writing(txn.failure());
     }
 
     private static Optional<Duration> ttlOf(TxnStep operation) {
@@ -61,7 +69,10 @@ final class Commit extends AsyncOperation<NestedTxn.Result> {
             leases.put(ttl, granted);
             begin();
         };
-        run(caller.connection().expiryLeases.grant(caller, ClientOperations.secondsOf(ttl)), next, this::fail);
+        AsyncOperation<Grant> granting = caller.connection()
+                .expiryLeases
+                .grant(caller.login(), ClientTime.secondsOf(ttl), seconds -> EtcdCalls.grant(caller, seconds));
+        run(granting, next, this::fail);
     }
 
     private void send() {
@@ -106,7 +117,8 @@ final class Commit extends AsyncOperation<NestedTxn.Result> {
         TxnTrees.forEachRun(txn, result, ran -> ttlOf(ran).ifPresent(leases::remove));
         leases.values().stream()
                 .filter(unused -> !unused.shared())
-                .forEach(unused -> caller.connection().revocations.revoke(caller, unused.id(), null, () -> {}));
+                .forEach(unused ->
+                        caller.connection().revocations.start(EtcdCalls.revoke(caller, unused.id()), () -> {}));
         complete(result, TxnTrees.pages(result).filter(Page::isPartial).toList().iterator());
     }
 

@@ -1,8 +1,7 @@
 package dev.cairn.clientcore;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.cairn.client.EtcdException;
-import dev.cairn.client.EtcdException.Reason;
+import dev.cairn.client.Lease;
 import dev.cairn.clientcore.port.EndpointChooser;
 import dev.cairn.clientcore.statistics.Counters;
 import dev.cairn.threads.OutOfMemory;
@@ -48,12 +47,12 @@ public final class Connection {
             0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> threads.newThread("etcd-decode", task));
 
     final LeaseRevocations revocations = new LeaseRevocations();
-    final ExpiryLeases expiryLeases = new ExpiryLeases();
+    final ExpiryLeases expiryLeases;
     final Contenders contenders;
     final QuorumMonitor quorum;
     final Counters counters = new Counters();
 
-    /** The heap that the keys of all unfinished {@linkplain RemainingPages listings} take. */
+    /** The heap that the keys of all unfinished listings take. */
     long listedBytes;
 
     /** The number of asynchronous calls whose stages have not returned. */
@@ -133,6 +132,7 @@ public final class Connection {
         this.onFailure = onFailure;
         thread = new ClientThread(threads, clock, this::recover);
         callbacks = new CallbackPool(threads, thread, simulation);
+        expiryLeases = new ExpiryLeases(thread);
         contenders = new Contenders(thread);
         quorum = new QuorumMonitor(this);
         Consumer<Throwable> recoveryLater = cause -> thread.execute(() -> recover(cause));
@@ -345,7 +345,7 @@ public final class Connection {
             expiryLeases.forget();
             // The revocations go to the new cluster, which may have restored these leases from a backup.
             List.copyOf(activities.keySet()).stream()
-                    .filter(RenewedLease.class::isInstance)
+                    .filter(Lease.class::isInstance)
                     .forEach(Activity::abort);
         });
         thread.execute(then);
@@ -381,13 +381,9 @@ public final class Connection {
         return failure == null ? text : text + ": " + failure;
     }
 
-    /** Tells the application whether an activity has ended in order, or by a failure of the member or the client. */
-    void announceEnd(OneTimeEvent<Void> ended) {
-        if (failure == null) {
-            ended.complete(null);
-        } else {
-            ended.fail(new EtcdException(Reason.CLOSED, closedText()));
-        }
+    /** Returns whether activities now end by a failure of the member or the client, instead of in order. */
+    boolean hasFailed() {
+        return failure != null;
     }
 
     /** Waits a second for the callbacks that are due after {@link #close}. An interrupt stays pending. */

@@ -14,7 +14,12 @@ import java.util.Set;
 final class Contenders {
     private static final int ADMITTED_MAX = 128;
 
-    private record OfName(Set<LockAcquisition> admitted, Set<LockAcquisition> waiting) {}
+    interface Contender {
+        /** Takes the last place in the store's queue. */
+        void queue();
+    }
+
+    private record OfName(Set<Contender> admitted, Set<Contender> waiting) {}
 
     private final Map<String, OfName> byName = new HashMap<>();
     private final ClientThread thread;
@@ -23,8 +28,8 @@ final class Contenders {
         this.thread = thread;
     }
 
-    /** Returns whether the contender may queue now. Otherwise it is {@linkplain LockAcquisition#queue told} later. */
-    boolean add(String name, LockAcquisition contender) {
+    /** Returns whether the contender may queue now. Otherwise it is {@linkplain Contender#queue told} later. */
+    boolean add(String name, Contender contender) {
         admitWaiting(name);
         OfName all = byName.computeIfAbsent(name, absent -> new OfName(new HashSet<>(), new LinkedHashSet<>()));
         boolean admitted = all.admitted.size() < ADMITTED_MAX;
@@ -32,7 +37,7 @@ final class Contenders {
         return admitted;
     }
 
-    void remove(String name, LockAcquisition contender) {
+    void remove(String name, Contender contender) {
         OfName all = byName.get(name);
         if (all == null) {
             return;
@@ -50,7 +55,7 @@ final class Contenders {
     private void admitWaiting(String name) {
         OfName all = byName.get(name);
         while (all != null && !all.waiting.isEmpty() && all.admitted.size() < ADMITTED_MAX) {
-            LockAcquisition next = all.waiting.iterator().next();
+            Contender next = all.waiting.iterator().next();
             all.waiting.remove(next);
             all.admitted.add(next);
             next.queue();

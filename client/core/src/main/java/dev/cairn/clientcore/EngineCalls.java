@@ -16,20 +16,20 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 
 /** Gives the packages for administration and leases their access to the engine. Immutable. */
-record EngineCalls(ClientOperations caller) implements ClientRpcs {
+record EngineCalls(ClientContext caller) implements ClientRpcs {
     @Override
     public <Q, R, T> Pending<T> repeatable(MethodDescriptor<Q, R> method, Q request, Function<R, T> conversion) {
-        return caller.request(new Call<>(caller, method, request, Call.Kind.REPEATABLE, conversion));
+        return new TimedOperation<>(caller, new Call<>(caller, method, request, Call.Kind.REPEATABLE, conversion));
     }
 
     @Override
     public <Q, R, T> Pending<T> localRead(MethodDescriptor<Q, R> method, Q request, Function<R, T> conversion) {
-        return caller.request(new Call<>(caller, method, request, Call.Kind.LOCAL_READ, conversion));
+        return new TimedOperation<>(caller, new Call<>(caller, method, request, Call.Kind.LOCAL_READ, conversion));
     }
 
     @Override
     public <Q, R, T> Pending<T> write(MethodDescriptor<Q, R> method, Q request, Function<R, T> conversion) {
-        return caller.request(new Call<>(caller, method, request, Call.Kind.WRITE, conversion));
+        return new TimedOperation<>(caller, new Call<>(caller, method, request, Call.Kind.WRITE, conversion));
     }
 
     @Override
@@ -41,7 +41,7 @@ record EngineCalls(ClientOperations caller) implements ClientRpcs {
 
     @Override
     public Watch<Optional<ByteBuffer>> snapshot() {
-        caller.request(caller.catchUp()).await();
+        new TimedOperation<>(caller, EtcdCalls.catchUp(caller)).await();
         return SourceWatch.open(caller, new SnapshotChunks(caller));
     }
 
@@ -73,6 +73,6 @@ record EngineCalls(ClientOperations caller) implements ClientRpcs {
 
     @Override
     public long secondsOf(Duration ttl) {
-        return ClientOperations.secondsOf(BlockingClient.positive(ttl));
+        return ClientTime.secondsOf(ClientTime.positive(ttl));
     }
 }

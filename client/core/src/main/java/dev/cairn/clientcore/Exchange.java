@@ -51,7 +51,7 @@ final class Exchange<Q, R, T> {
         void onFailure(EtcdException failure);
     }
 
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final Connection connection;
     private final MethodDescriptor<Q, R> method;
     private final boolean requiresLeader;
@@ -66,7 +66,7 @@ final class Exchange<Q, R, T> {
     private boolean loggingIn;
     private String obstacle = NO_RESPONSE;
 
-    Exchange(ClientOperations caller, MethodDescriptor<Q, R> method, boolean requiresLeader, Handler<Q, R, T> handler) {
+    Exchange(ClientContext caller, MethodDescriptor<Q, R> method, boolean requiresLeader, Handler<Q, R, T> handler) {
         this.caller = caller;
         this.connection = caller.connection();
         this.method = method;

@@ -1,12 +1,12 @@
 package dev.cairn.clientcore;
 
-import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,23 +33,29 @@ final class ExpiryLeases {
     record Grant(long id, boolean shared) {}
 
     /** Users do not share leases, because attaching a key takes the permission for all keys of its lease. */
-    private record Key(Login login, long ttlSeconds) {}
+    private record Key(Object user, long ttlSeconds) {}
 
     private final Map<Key, Group> groups = new LinkedHashMap<>();
+    private final ClientThread thread;
 
-    AsyncOperation<Grant> grant(ClientOperations caller, long ttlSeconds) {
+    ExpiryLeases(ClientThread thread) {
+        this.thread = thread;
+    }
+
+    /** @param newLease asks the cluster for a lease with the given TTL in seconds, as this user */
+    AsyncOperation<Grant> grant(Object user, long ttlSeconds, LongFunction<AsyncOperation<GrantedLease>> newLease) {
         long window = Long.highestOneBit(Math.max(1, Math.min(WINDOW_SECONDS_MAX, ttlSeconds / WINDOWS_PER_TTL)));
         if (ttlSeconds <= Integer.MAX_VALUE) {
-            Key key = new Key(caller.login(), (ttlSeconds + window - 1) / window * window + window);
+            Key key = new Key(user, (ttlSeconds + window - 1) / window * window + window);
             if (groups.size() == GROUPS_MAX && !groups.containsKey(key)) {
                 groups.remove(groups.keySet().iterator().next());
             }
             Group group = groups.computeIfAbsent(key, absent -> new Group(key.ttlSeconds(), window));
-            if (group.isBusy(caller.connection().thread.now())) {
-                return group.new Share(caller);
+            if (group.isBusy(thread.now())) {
+                return group.new Share(newLease, thread.now());
             }
         }
-        return caller.grant(ttlSeconds).map(granted -> new Grant(granted.getID(), false));
+        return newLease.apply(ttlSeconds).map(granted -> new Grant(granted.id(), false));
     }
 
     /** Stops sharing the present leases, because one of them has ended early, or a virtual clock has jumped. */
@@ -96,19 +102,18 @@ final class ExpiryLeases {
                     writesLeft--;
                     first.succeed(new Grant(lease, true));
                 } else {
-                    renew(first.caller);
+                    replaceLease(first.newLease.apply(ttlSeconds));
                 }
             }
         }
 
-        private void renew(ClientOperations caller) {
-            Call<?, ?, LeaseGrantResponse> call = caller.grant(ttlSeconds);
+        private void replaceLease(AsyncOperation<GrantedLease> call) {
             granting = call;
             call.start(
                     granted -> {
                         granting = null;
-                        lease = granted.getID();
-                        sentNanos = call.sentNanos();
+                        lease = granted.id();
+                        sentNanos = granted.sentNanos();
                         writesLeft = WRITES_PER_LEASE_MAX;
                         serve();
                     },
@@ -120,12 +125,12 @@ final class ExpiryLeases {
 
         /** One write's wait for the shared lease. */
         private final class Share extends AsyncOperation<Grant> {
-            private final ClientOperations caller;
+            private final LongFunction<AsyncOperation<GrantedLease>> newLease;
             private final long askedNanos;
 
-            Share(ClientOperations caller) {
-                this.caller = caller;
-                this.askedNanos = caller.connection().thread.now();
+            Share(LongFunction<AsyncOperation<GrantedLease>> newLease, long askedNanos) {
+                this.newLease = newLease;
+                this.askedNanos = askedNanos;
             }
 
             @Override

@@ -13,7 +13,7 @@ import dev.cairn.proto.etcdserverpb.KVGrpc;
  * delivers late cannot overwrite a later write. The result is the revision at which the key got the value.
  */
 final class FencedPut extends AsyncOperation<Long> {
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final Op.Put put;
     private long modRevision;
 
@@ -21,7 +21,7 @@ final class FencedPut extends AsyncOperation<Long> {
      * @param modRevision the key's revision as last seen, or 0 for an absent key. A wrong revision costs a second
      *     attempt
      */
-    FencedPut(ClientOperations caller, Op.Put put, long modRevision) {
+    FencedPut(ClientContext caller, Op.Put put, long modRevision) {
         this.caller = caller;
         this.put = put;
         this.modRevision = modRevision;
@@ -33,7 +33,7 @@ final class FencedPut extends AsyncOperation<Long> {
                 new Compare.OfField(put.key(), Compare.Field.MOD_REVISION, Compare.Relation.EQUAL, modRevision);
         Txn txn = Txn.when(unchanged).then(put).otherwise(Op.get(Query.key(put.key())));
         run(
-                caller.repeatable(KVGrpc.getTxnMethod(), ApiMessages.txn(txn)),
+                Call.repeatable(caller, KVGrpc.getTxnMethod(), ApiMessages.txn(txn)),
                 response -> answered(ApiMessages.result(txn, response)),
                 this::fail);
     }

@@ -12,12 +12,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** The key of a contender and its lease. The application gets the lock once its key is the oldest. Thread-safe. */
 final class HeldLock implements Leadership {
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final RenewedLease lease;
     private final String key;
     private final long createRevision;
 
-    HeldLock(ClientOperations caller, RenewedLease lease, String key, long createRevision) {
+    HeldLock(ClientContext caller, RenewedLease lease, String key, long createRevision) {
         this.caller = caller;
         this.lease = lease;
         this.key = key;
@@ -78,7 +78,7 @@ final class HeldLock implements Leadership {
 
     @Override
     public void proclaim(String value) {
-        if (!caller.commit(Txn.when(held()).then(Op.put(key, value).with(lease)))
+        if (!Commit.timed(caller, Txn.when(held()).then(Op.put(key, value).with(lease)))
                 .await()
                 .succeeded()) {
             lease.lose();
@@ -100,7 +100,7 @@ final class HeldLock implements Leadership {
     private final class KeyRemoval extends AsyncOperation<Boolean> {
         @Override
         void begin() {
-            run(caller.range(Query.key(key).keysOnly().serializable()), this::deleteIfFound, this::fail);
+            run(EtcdCalls.range(caller, Query.key(key).keysOnly().serializable()), this::deleteIfFound, this::fail);
         }
 
         private void deleteIfFound(Page page) {
@@ -110,7 +110,7 @@ final class HeldLock implements Leadership {
             }
             TxnRequest deletion = ApiMessages.txn(Txn.when(held()).then(Op.delete(key)));
             run(
-                    caller.repeatable(KVGrpc.getTxnMethod(), deletion),
+                    Call.repeatable(caller, KVGrpc.getTxnMethod(), deletion),
                     response -> succeed(response.getSucceeded()),
                     this::fail);
         }

@@ -3,8 +3,6 @@ package dev.cairn.clientcore;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Leases;
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class KeepAliveLoop extends BackgroundActivity implements Leases.KeepAlive {
     private static final int RENEWALS_PER_TTL = 3;
 
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final long id;
     private final ClientThread.Timer pause;
     private @Nullable AsyncOperation<?> renewal;
@@ -27,7 +25,7 @@ final class KeepAliveLoop extends BackgroundActivity implements Leases.KeepAlive
      */
     private Duration interval = Duration.ofSeconds(1);
 
-    KeepAliveLoop(ClientOperations caller, long id) {
+    KeepAliveLoop(ClientContext caller, long id) {
         super(caller.connection());
         this.caller = caller;
         this.id = id;
@@ -36,10 +34,7 @@ final class KeepAliveLoop extends BackgroundActivity implements Leases.KeepAlive
 
     @Override
     public void start() {
-        Call<?, ?, LeaseKeepAliveResponse> call = caller.withTimeout(interval)
-                .repeatable(
-                        LeaseGrpc.getLeaseKeepAliveMethod(),
-                        LeaseKeepAliveRequest.newBuilder().setID(id).build());
+        Call<?, ?, LeaseKeepAliveResponse> call = EtcdCalls.keepAlive(caller.withTimeout(interval), id);
         renewal = call;
         call.start(response -> renewed(response.getTTL(), call.sentNanos()), this::failed);
     }
@@ -47,7 +42,7 @@ final class KeepAliveLoop extends BackgroundActivity implements Leases.KeepAlive
     private void renewed(long ttlSeconds, long sentNanos) {
         if (ttlSeconds > 0) {
             interval = Duration.ofSeconds(ttlSeconds).dividedBy(RENEWALS_PER_TTL);
-            pause.setAt(sentNanos + ClientOperations.nanosOf(interval));
+            pause.setAt(sentNanos + ClientTime.nanosOf(interval));
         } else {
             failed(new EtcdException(Reason.LEASE_LOST, "the lease has expired or was revoked"));
         }

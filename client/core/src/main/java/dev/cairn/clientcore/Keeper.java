@@ -29,7 +29,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final String key;
     private final ClientThread.Timer pause;
     private volatile @Nullable RenewedLease lease;
@@ -46,7 +46,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     /** The newer values, oldest first: one for each waiting caller, and at most one whose caller has left. */
     private final List<Update> updates = new ArrayList<>();
 
-    Keeper(ClientOperations caller, String key, String value) {
+    Keeper(ClientContext caller, String key, String value) {
         super(caller.connection());
         this.caller = caller;
         this.key = key;
@@ -71,7 +71,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
 
     @Override
     public void update(byte[] value) {
-        var unused = caller.request(updating(value)).await();
+        var unused = new TimedOperation<>(caller, updating(value)).await();
     }
 
     /** Returns an update whose result is the revision of the write. Any thread may call this. */
@@ -148,7 +148,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     }
 
     private void read() {
-        AsyncOperation<Page> reading = caller.range(Query.key(key));
+        AsyncOperation<Page> reading = EtcdCalls.range(caller, Query.key(key));
         step = reading;
         reading.start(
                 page -> page.first().ifPresentOrElse(present -> found(present, page.revision()), this::retry),
@@ -316,7 +316,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
         /** A user who may only write the key can keep it too, but cannot make a write conditional. */
         private void createUnfenced(Op.Put leased) {
             run(
-                    caller.repeatable(KVGrpc.getPutMethod(), ApiMessages.put(leased)),
+                    Call.repeatable(caller, KVGrpc.getPutMethod(), ApiMessages.put(leased)),
                     response -> created(response.getHeader().getRevision()),
                     this::fail);
         }

@@ -1,34 +1,21 @@
 package dev.cairn.clientcore;
 
-import dev.cairn.proto.etcdserverpb.LeaseGrpc;
-import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Revokes leases, however long an outage takes. No new lease is granted during an outage. Confined to the client
- * thread.
+ * The revocations of leases that are under way. They go on however long an outage takes; their number is bounded,
+ * because no new lease is granted meanwhile. Confined to the client thread.
  */
 final class LeaseRevocations {
     private final Map<AsyncOperation<?>, Runnable> pending = new HashMap<>();
     private final List<Runnable> waiting = new ArrayList<>();
 
-    /**
-     * @param sequel runs after the revocation, also if that is refused
-     * @param onEnd also runs if the lease is left to expire
-     */
-    void revoke(ClientOperations caller, long lease, @Nullable AsyncOperation<?> sequel, Runnable onEnd) {
-        AsyncOperation<?> call = caller.repeatable(
-                LeaseGrpc.getLeaseRevokeMethod(),
-                LeaseRevokeRequest.newBuilder().setID(lease).build());
-        start(sequel == null ? call : call.andFinally(sequel), onEnd);
-    }
-
-    private void start(AsyncOperation<?> call, Runnable onEnd) {
+    /** @param onEnd runs when the revocation has ended, also if it was refused or the lease is left to expire */
+    void start(AsyncOperation<?> call, Runnable onEnd) {
         pending.put(call, onEnd);
         call.start(response -> end(call), failure -> end(call));
     }

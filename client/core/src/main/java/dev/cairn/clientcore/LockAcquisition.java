@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The result is empty if the wait ends behind another contender.
  */
-final class LockAcquisition extends AsyncOperation<Optional<HeldLock>> {
+final class LockAcquisition extends AsyncOperation<Optional<HeldLock>> implements Contenders.Contender {
     /**
      * Even a free lock takes a grant, a write and a read. Each of these requests gets this time, or a very short wait
      * could never win.
      */
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final String name;
     private final String value;
     private final long createdNanos;
@@ -49,12 +49,12 @@ final class LockAcquisition extends AsyncOperation<Optional<HeldLock>> {
     private boolean behindOthers;
     private boolean won;
 
-    LockAcquisition(ClientOperations caller, String name, String value, Duration wait) {
+    LockAcquisition(ClientContext caller, String name, String value, Duration wait) {
         this.caller = caller;
         this.createdNanos = caller.connection().thread.now();
         this.name = Objects.requireNonNull(name, "name");
         this.value = Objects.requireNonNull(value, "value");
-        this.waitNanos = ClientOperations.nanosOf(wait);
+        this.waitNanos = ClientTime.nanosOf(wait);
         this.patience = caller.connection().thread.newTimer(this::timeOut);
     }
 
@@ -85,7 +85,7 @@ final class LockAcquisition extends AsyncOperation<Optional<HeldLock>> {
 
     private void allowSteps(int steps) {
         if (!behindOthers) {
-            long timeoutNanos = ClientOperations.nanosOf(caller.timeout());
+            long timeoutNanos = ClientTime.nanosOf(caller.timeout());
             endAfter(waitNanos == 0 ? timeoutNanos : Math.max(waitNanos, Math.min(timeoutNanos, steps * STEP_NANOS)));
         }
     }
@@ -99,8 +99,8 @@ final class LockAcquisition extends AsyncOperation<Optional<HeldLock>> {
         patience.setAt(createdNanos + nanos);
     }
 
-    /** Takes the last place in the store's queue. */
-    void queue() {
+    @Override
+    public void queue() {
         leave();
         run(RenewedLease.grant(caller), this::enter, this::fail);
     }
@@ -121,7 +121,7 @@ final class LockAcquisition extends AsyncOperation<Optional<HeldLock>> {
                     .setKey(ApiMessages.wrap(queue.start()))
                     .setRangeEnd(ApiMessages.wrap(queue.end()));
         }
-        AsyncOperation<Optional<KeyValue>> entering = caller.repeatable(KVGrpc.getTxnMethod(), request.build())
+        AsyncOperation<Optional<KeyValue>> entering = Call.repeatable(caller, KVGrpc.getTxnMethod(), request.build())
                 .map(response ->
                         ApiMessages.result(entry, response).pages().get(0).first());
         run(
@@ -142,7 +142,10 @@ final class LockAcquisition extends AsyncOperation<Optional<HeldLock>> {
         TxnRequest request = ApiMessages.txn(Txn.when(place.held())).toBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestRange(older))
                 .build();
-        run(caller.repeatable(KVGrpc.getTxnMethod(), request), response -> winOrWait(place, response), this::failed);
+        run(
+                Call.repeatable(caller, KVGrpc.getTxnMethod(), request),
+                response -> winOrWait(place, response),
+                this::failed);
     }
 
     private void winOrWait(HeldLock place, TxnResponse response) {

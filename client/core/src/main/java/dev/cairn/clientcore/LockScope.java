@@ -19,10 +19,11 @@ import org.jspecify.annotations.Nullable;
 final class LockScope {
     private LockScope() {}
 
-    static <T, E extends Exception> T run(ClientOperations caller, String name, Duration wait, LockedWork<T, E> work)
+    static <T, E extends Exception> T run(
+            ClientOperations operations, String name, Duration wait, LockedWork<T, E> work)
             throws E, InterruptedException, TimeoutException {
         Objects.requireNonNull(work, "work");
-        try (Lock lock = caller.tryLock(name, wait).awaitInterruptibly().orElseThrow(() -> taken(name, wait))) {
+        try (Lock lock = operations.tryLock(name, wait).awaitInterruptibly().orElseThrow(() -> taken(name, wait))) {
             Interrupter interrupter = new Interrupter();
             var unused = lock.lost().thenRun(interrupter::interrupt);
             T result;
@@ -77,21 +78,21 @@ final class LockScope {
     }
 
     static <T> CompletableFuture<T> start(
-            ClientOperations caller,
+            ClientOperations operations,
             String name,
             Duration wait,
             Function<? super Lock, ? extends CompletionStage<T>> work) {
         Objects.requireNonNull(work, "work");
         CompletableFuture<T> result = new CompletableFuture<>();
         CompletableFuture<Optional<Lock>> acquisition =
-                caller.tryLock(name, wait).async();
+                operations.tryLock(name, wait).async();
         var unusedStart = acquisition.whenComplete((lock, failure) -> {
             if (failure != null) {
                 result.completeExceptionally(failure);
             } else if (lock.isEmpty()) {
                 result.completeExceptionally(taken(name, wait));
             } else {
-                startHolding(caller, lock.get(), work, result);
+                startHolding(operations.caller(), lock.get(), work, result);
             }
         });
         var unusedCancellation = result.whenComplete((value, failure) -> acquisition.cancel(false));
@@ -100,7 +101,7 @@ final class LockScope {
 
     /** Starts the work under the lock. This runs on a callback thread, or on the application's executor. */
     private static <T> void startHolding(
-            ClientOperations caller,
+            ClientContext caller,
             Lock lock,
             Function<? super Lock, ? extends CompletionStage<T>> work,
             CompletableFuture<T> result) {

@@ -16,11 +16,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A user and its token. Calls that find the token outdated share one new login. Confined to the client thread. */
+/**
+ * A user and its token. Calls that find the token outdated share one new login, which is itself a {@link Call} without
+ * a user. Confined to the client thread.
+ */
 final class Login {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    final RenewalCall.Confirmations confirmations = new RenewalCall.Confirmations();
+    final TermConfirmations confirmations = new TermConfirmations();
 
     private final @Nullable Supplier<Credentials> credentials;
     private final Set<AsyncOperation<String>> waiting = new LinkedHashSet<>();
@@ -80,7 +83,7 @@ final class Login {
         return call == null ? Exchange.NO_RESPONSE : call.obstacle();
     }
 
-    AsyncOperation<String> token(ClientOperations caller) {
+    AsyncOperation<String> token(ClientContext caller) {
         return new AsyncOperation<>() {
             @Override
             void begin() {
@@ -103,7 +106,7 @@ final class Login {
     }
 
     /** The supplier is code of the application, so it runs on a callback thread. */
-    private void askForCredentials(ClientOperations caller) {
+    private void askForCredentials(ClientContext caller) {
         Connection connection = caller.connection();
         AtomicBoolean running = new AtomicBoolean(true);
         ClientThread.Timer overdue = connection.thread.newTimer(() -> {
@@ -132,7 +135,7 @@ final class Login {
     }
 
     /** The overdue call goes on, and its result is still used if it comes first. */
-    private void askAgain(ClientOperations caller) {
+    private void askAgain(ClientContext caller) {
         patienceNanos *= 2;
         if (!waiting.isEmpty() && call == null) {
             askForCredentials(caller);
@@ -140,7 +143,7 @@ final class Login {
     }
 
     /** Returns the next step, for the client thread. */
-    private Runnable supplyCredentials(ClientOperations caller) {
+    private Runnable supplyCredentials(ClientContext caller) {
         try {
             Credentials current =
                     Objects.requireNonNull(Objects.requireNonNull(credentials).get(), "it returned null");
@@ -152,7 +155,7 @@ final class Login {
         }
     }
 
-    private void logIn(ClientOperations caller, Credentials current) {
+    private void logIn(ClientContext caller, Credentials current) {
         if (waiting.isEmpty() || call != null) {
             return;
         }
@@ -160,7 +163,7 @@ final class Login {
                 .setName(current.user())
                 .setPassword(current.password())
                 .build();
-        call = caller.withLogin(anonymous()).repeatable(AuthGrpc.getAuthenticateMethod(), request);
+        call = Call.repeatable(caller.withLogin(anonymous()), AuthGrpc.getAuthenticateMethod(), request);
         call.start(response -> accept(caller, response.getToken()), failure -> {
             if (String.valueOf(failure.getMessage()).contains(EtcdError.AUTH_NOT_ENABLED.message())) {
                 accept(caller, "");
@@ -175,7 +178,7 @@ final class Login {
         List.copyOf(waiting).forEach(each -> each.fail(failure));
     }
 
-    private void accept(ClientOperations caller, String issued) {
+    private void accept(ClientContext caller, String issued) {
         tokenGeneration = caller.connection().tokenGeneration();
         token = issued;
         call = null;

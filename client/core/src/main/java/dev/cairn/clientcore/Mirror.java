@@ -22,7 +22,7 @@ import org.pcollections.TreePMap;
  * keys. Confined to the client thread.
  */
 final class Mirror {
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final Query query;
     private final BiConsumer<View, List<Event>> onChange;
     private final Consumer<EtcdException> onFailure;
@@ -39,7 +39,7 @@ final class Mirror {
      * @param onChange gets each new view, and the events that have led to it. A view that was listed has no events
      */
     Mirror(
-            ClientOperations caller,
+            ClientContext caller,
             Query query,
             BiConsumer<View, List<Event>> onChange,
             Consumer<EtcdException> onFailure) {
@@ -58,7 +58,7 @@ final class Mirror {
     }
 
     private void list(Query rest) {
-        AsyncOperation<Page> reading = caller.range(rest);
+        AsyncOperation<Page> reading = EtcdCalls.range(caller, rest);
         listing = reading;
         reading.start(this::listed, failure -> {
             if (failure.reason() == Reason.TOO_LARGE && rest.limit() > 1) {

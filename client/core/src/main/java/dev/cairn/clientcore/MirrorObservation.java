@@ -22,7 +22,7 @@ final class MirrorObservation<T> implements ItemSource<T> {
     private @Nullable EtcdException failure;
     private boolean started;
 
-    MirrorObservation(ClientOperations caller, Query query, Function<View, T> conversion) {
+    MirrorObservation(ClientContext caller, Query query, Function<View, T> conversion) {
         this.conversion = conversion;
         this.mirror = new Mirror(
                 caller,

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the item that is reported for a page. An item that equals the one before is left out
  */
 final class Observation<T> implements ItemSource<T> {
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final Query query;
     private final Function<Page, T> view;
     private @Nullable AsyncOperation<?> step;
@@ -22,7 +22,7 @@ final class Observation<T> implements ItemSource<T> {
     private long revision;
     private int generation;
 
-    Observation(ClientOperations caller, Query query, Function<Page, T> view) {
+    Observation(ClientContext caller, Query query, Function<Page, T> view) {
         this.caller = caller;
         this.query = query;
         this.view = view;
@@ -39,7 +39,7 @@ final class Observation<T> implements ItemSource<T> {
     }
 
     private void read(Consumer<T> onItem, Consumer<EtcdException> onFailure) {
-        AsyncOperation<Page> reading = caller.range(query);
+        AsyncOperation<Page> reading = EtcdCalls.range(caller, query);
         step = reading;
         reading.start(
                 page -> {

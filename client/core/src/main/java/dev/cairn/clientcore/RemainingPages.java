@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 final class RemainingPages extends AsyncOperation<Page> {
     private static final Logger LOG = LoggerFactory.getLogger(RemainingPages.class);
 
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final Connection connection;
     private final AsyncOperation<Page> firstRead;
 
@@ -37,19 +37,19 @@ final class RemainingPages extends AsyncOperation<Page> {
     private long bytes;
     private int generation;
 
-    private RemainingPages(ClientOperations caller, AsyncOperation<Page> firstRead, @Nullable Query query) {
+    private RemainingPages(ClientContext caller, AsyncOperation<Page> firstRead, @Nullable Query query) {
         this.caller = caller;
         this.connection = caller.connection();
         this.firstRead = firstRead;
         this.query = query;
     }
 
-    static RemainingPages of(ClientOperations caller, Query query) {
-        return new RemainingPages(caller, caller.range(query), query);
+    static RemainingPages of(ClientContext caller, Query query) {
+        return new RemainingPages(caller, EtcdCalls.range(caller, query), query);
     }
 
     /** Completes a page of a transaction that was sent in this generation of the cluster. This listing never fails. */
-    static RemainingPages after(ClientOperations caller, Page page, int generation) {
+    static RemainingPages after(ClientContext caller, Page page, int generation) {
         RemainingPages listing = new RemainingPages(caller, AsyncOperation.of(page), null);
         listing.generation = generation;
         return listing;
@@ -91,7 +91,7 @@ final class RemainingPages extends AsyncOperation<Page> {
 
     private void read(Query next) {
         run(
-                caller.range(next),
+                EtcdCalls.range(caller, next),
                 page -> {
                     if (isObsolete()) {
                         failed(next, Errors.clusterReplaced());
@@ -112,7 +112,7 @@ final class RemainingPages extends AsyncOperation<Page> {
         } else if (query == null) {
             stop(String.valueOf(failure.getMessage()));
         } else if (failure.reason() == Reason.COMPACTED && query.revision() == 0) {
-            run(caller.range(query), this::beginWith, this::fail);
+            run(EtcdCalls.range(caller, query), this::beginWith, this::fail);
         } else {
             fail(failure);
         }

@@ -2,7 +2,6 @@ package dev.cairn.clientcore;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.client.Lease;
-import dev.cairn.proto.etcdserverpb.LeaseGrantResponse;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,7 +25,7 @@ final class RenewedLease implements Lease, Activity {
     /** This fraction of the TTL is left for the holder to notice the loss, and for clocks that differ in speed. */
     private static final int MARGIN_PARTS = 10;
 
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final Connection connection;
     private final long id;
     private final long ttlNanos;
@@ -61,21 +60,20 @@ final class RenewedLease implements Lease, Activity {
     @GuardedBy("lock")
     private @Nullable Thread givenUpBy;
 
-    private RenewedLease(ClientOperations caller, LeaseGrantResponse granted, long sentNanos) {
+    private RenewedLease(ClientContext caller, GrantedLease granted) {
         this.caller = caller;
         this.connection = caller.connection();
-        this.id = granted.getID();
-        this.ttlNanos = ClientOperations.nanosOf(Duration.ofSeconds(granted.getTTL()));
-        this.confirmedNanos = sentNanos;
+        this.id = granted.id();
+        this.ttlNanos = ClientTime.nanosOf(Duration.ofSeconds(granted.ttlSeconds()));
+        this.confirmedNanos = granted.sentNanos();
         this.lost = new OneTimeEvent<>(connection);
         this.renewal = connection.thread.newTimer(this::renew);
         this.expiry = connection.thread.newTimer(this::watchDeadline);
     }
 
-    static AsyncOperation<RenewedLease> grant(ClientOperations caller) {
-        Call<?, ?, LeaseGrantResponse> call = caller.grant(caller.sessionTtlSeconds());
-        return call.map(granted -> {
-            RenewedLease lease = new RenewedLease(caller, granted, call.sentNanos());
+    static AsyncOperation<RenewedLease> grant(ClientContext caller) {
+        return EtcdCalls.grant(caller, caller.sessionTtlSeconds()).map(granted -> {
+            RenewedLease lease = new RenewedLease(caller, granted);
             caller.connection().start(lease);
             return lease;
         });
@@ -165,7 +163,7 @@ final class RenewedLease implements Lease, Activity {
         endActions.add(action);
     }
 
-    /** {@link #close} waits for this operation too. */
+    /** Runs the operation after the revocation, also if that is refused. {@link #close} waits for it too. */
     void afterRevocation(AsyncOperation<?> operation) {
         sequel = operation;
     }
@@ -209,7 +207,9 @@ final class RenewedLease implements Lease, Activity {
             renewal.cancel();
             expiry.cancel();
             renewals.forEach(AsyncOperation::cancel);
-            connection.revocations.revoke(caller, id, sequel, revoked::countDown);
+            AsyncOperation<?> revocation = EtcdCalls.revoke(caller, id);
+            connection.revocations.start(
+                    sequel == null ? revocation : revocation.andFinally(sequel), revoked::countDown);
             endActions.forEach(Runnable::run);
         }
         connection.forget(this);
@@ -226,8 +226,7 @@ final class RenewedLease implements Lease, Activity {
         connection.thread.execute(ending);
         try {
             revoked.await(
-                    sinceNanos + ClientOperations.nanosOf(caller.timeout()) - connection.thread.now(),
-                    TimeUnit.NANOSECONDS);
+                    sinceNanos + ClientTime.nanosOf(caller.timeout()) - connection.thread.now(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             // The revocation goes on in the background.
             Thread.currentThread().interrupt();

@@ -41,7 +41,7 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
 
     private final WatchCreateRequest.Builder request;
     private final ClientThread.Timer progress;
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final KeyRange keys;
     private final int generation;
 
@@ -63,7 +63,7 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
     private long progressNanos = PROGRESS_NANOS;
     private @Nullable LongConsumer onProgress;
 
-    ResumingWatch(ClientOperations caller, KeyRange keys, long afterRevision, boolean previousValues) {
+    ResumingWatch(ClientContext caller, KeyRange keys, long afterRevision, boolean previousValues) {
         // Leaving a member that has lost its leader is of use only if there is another member.
         super(caller, WatchGrpc.getWatchMethod(), caller.connection().failsOver);
         this.caller = caller;
@@ -84,7 +84,7 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
 
     /** Makes each report of progress an item without events, whose revision goes to the listener beforehand. */
     void reportProgress(Duration interval, LongConsumer listener) {
-        progressNanos = Math.min(PROGRESS_NANOS, ClientOperations.nanosOf(interval));
+        progressNanos = Math.min(PROGRESS_NANOS, ClientTime.nanosOf(interval));
         onProgress = listener;
     }
 
@@ -92,7 +92,7 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
      * Returns an operation that succeeds with the first events after the revision, or with an empty list if it may have
      * missed events.
      */
-    static AsyncOperation<List<Event>> firstChange(ClientOperations caller, KeyRange keys, long afterRevision) {
+    static AsyncOperation<List<Event>> firstChange(ClientContext caller, KeyRange keys, long afterRevision) {
         ResumingWatch stream = new ResumingWatch(caller, keys, afterRevision, false);
         return new AsyncOperation<>() {
             @Override
@@ -204,7 +204,7 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
      */
     private void checkHistory() {
         exchange.close();
-        AsyncOperation<Page> reading = caller.range(firstKeyOf(keys));
+        AsyncOperation<Page> reading = EtcdCalls.range(caller, firstKeyOf(keys));
         historyCheck = reading;
         reading.start(
                 page -> {

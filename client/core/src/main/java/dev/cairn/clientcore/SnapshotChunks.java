@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /** The chunks of a snapshot. The last item is empty. */
 final class SnapshotChunks extends StreamSource<SnapshotRequest, SnapshotResponse, Optional<ByteBuffer>> {
-    SnapshotChunks(ClientOperations caller) {
+    SnapshotChunks(ClientContext caller) {
         super(caller, MaintenanceGrpc.getSnapshotMethod(), false);
     }
 

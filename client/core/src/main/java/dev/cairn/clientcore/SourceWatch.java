@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * thread; the state is confined to the client thread.
  */
 final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final ItemSource<T> source;
     private final AtomicBoolean listening = new AtomicBoolean();
     private volatile boolean closed;
@@ -27,13 +27,13 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     private @Nullable T ready;
     private @Nullable EtcdException failure;
 
-    private SourceWatch(ClientOperations caller, ItemSource<T> source) {
+    private SourceWatch(ClientContext caller, ItemSource<T> source) {
         super(caller.connection());
         this.caller = caller;
         this.source = source;
     }
 
-    static <T> Watch<T> open(ClientOperations caller, ItemSource<T> source) {
+    static <T> Watch<T> open(ClientContext caller, ItemSource<T> source) {
         SourceWatch<T> watch = new SourceWatch<>(caller, source);
         caller.open(watch);
         return watch;
@@ -88,12 +88,12 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
 
     @Override
     public T take() throws InterruptedException {
-        return poll(ClientOperations.FOREVER).orElseThrow();
+        return poll(ClientTime.FOREVER).orElseThrow();
     }
 
     @Override
     public Optional<T> poll(Duration wait) throws InterruptedException {
-        return new TimedOperation<>(caller, new Poll(wait), ClientOperations.FOREVER).awaitInterruptibly();
+        return new TimedOperation<>(caller, new Poll(wait), ClientTime.FOREVER).awaitInterruptibly();
     }
 
     @Override
@@ -107,7 +107,7 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     }
 
     private void passNext(Consumer<? super T> listener) {
-        connection.thread.execute(() -> new Poll(ClientOperations.FOREVER)
+        connection.thread.execute(() -> new Poll(ClientTime.FOREVER)
                 .start(
                         item -> connection.callbacks.enqueue(
                                 caller.onExecutor(() -> pass(item.orElseThrow(), listener))),
@@ -144,7 +144,7 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
         private final long waitNanos;
 
         Poll(Duration wait) {
-            waitNanos = ClientOperations.nanosOf(wait);
+            waitNanos = ClientTime.nanosOf(wait);
         }
 
         @Override

@@ -20,7 +20,7 @@ abstract class StreamSource<Q, R, T> implements ItemSource<T>, Exchange.Handler<
     private @Nullable EtcdException failure;
     private boolean opened;
 
-    StreamSource(ClientOperations caller, MethodDescriptor<Q, R> method, boolean requiresLeader) {
+    StreamSource(ClientContext caller, MethodDescriptor<Q, R> method, boolean requiresLeader) {
         exchange = new Exchange<>(caller, method, requiresLeader, this);
     }
 

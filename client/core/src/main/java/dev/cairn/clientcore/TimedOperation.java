@@ -33,7 +33,7 @@ final class TimedOperation<T> implements Activity, Pending<T> {
         ABANDONED
     }
 
-    private final ClientOperations caller;
+    private final ClientContext caller;
     private final Connection connection;
     private final AsyncOperation<T> operation;
     private final Duration limit;
@@ -55,13 +55,18 @@ final class TimedOperation<T> implements Activity, Pending<T> {
 
     private boolean settled;
 
-    TimedOperation(ClientOperations caller, AsyncOperation<T> operation, Duration limit) {
+    /** Limits the operation to the client's timeout. */
+    TimedOperation(ClientContext caller, AsyncOperation<T> operation) {
+        this(caller, operation, caller.timeout());
+    }
+
+    TimedOperation(ClientContext caller, AsyncOperation<T> operation, Duration limit) {
         this.caller = caller;
         this.connection = caller.connection();
         this.operation = operation;
         this.limit = limit;
         this.createdNanos = connection.thread.now();
-        this.dueNanos = createdNanos + ClientOperations.nanosOf(limit);
+        this.dueNanos = createdNanos + ClientTime.nanosOf(limit);
         this.timeout = connection.thread.newTimer(this::timeOut);
     }
 
@@ -76,7 +81,7 @@ final class TimedOperation<T> implements Activity, Pending<T> {
 
     /** Sets when the request is due, for an operation that keeps its own time limit. */
     TimedOperation<T> dueAfter(Duration wait) {
-        dueNanos = createdNanos + ClientOperations.nanosOf(wait);
+        dueNanos = createdNanos + ClientTime.nanosOf(wait);
         return this;
     }
 
@@ -161,7 +166,7 @@ final class TimedOperation<T> implements Activity, Pending<T> {
             abort();
             return;
         }
-        timeout.setAt(createdNanos + ClientOperations.nanosOf(limit));
+        timeout.setAt(createdNanos + ClientTime.nanosOf(limit));
         operation.start(this::succeed, this::fail);
     }
 

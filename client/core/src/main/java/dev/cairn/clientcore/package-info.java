@@ -2,6 +2,19 @@
  * Implements {@link dev.cairn.client} on a {@linkplain dev.cairn.clientcore.port transport}. Read {@code
  * TimedOperation}, {@code AsyncOperation} and {@link dev.cairn.clientcore.Connection} first.
  *
+ * <p>The layers, each of which uses only those before it:
+ *
+ * <ul>
+ *   <li>{@code Connection} has the threads, and what all clients of a member or cluster share.
+ *   <li>{@code ClientContext} adds the user and the settings of one client. {@code Call} and {@code Exchange} send its
+ *       requests, and {@code EtcdCalls} names the common ones.
+ *   <li>Operations of several calls: {@code Commit}, {@code RenewedLease}, {@code ResumingWatch},
+ *       {@code LockAcquisition} and others.
+ *   <li>{@code ClientOperations} gives them time limits, for {@code BlockingClient} and {@code AsyncClient}.
+ * </ul>
+ *
+ * <p>The invariants:
+ *
  * <ol>
  *   <li>{@code etcd-client} owns the state: attempts, timeouts, renewals, queues of locks, watches. It never blocks,
  *       reads no file and runs no code of the application, which includes the log's appenders.

@@ -30,19 +30,19 @@ public final class SimulatedEngine {
     }
 
     public static CompletableFuture<KeptKey> keep(BlockingClient client, String key) {
-        return client.caller
+        return client.operations
                 .request(new Keeper(client.caller, key, "").firstWrite())
                 .async();
     }
 
     public static CompletableFuture<Long> update(BlockingClient client, KeptKey kept, String value) {
-        return client.caller
+        return client.operations
                 .request(((Keeper) kept).updating(value.getBytes(StandardCharsets.UTF_8)))
                 .async();
     }
 
     public static CompletableFuture<Lock> lock(BlockingClient client, String name) {
-        return client.caller.acquire(name, "", Lock.class).async();
+        return client.operations.acquire(name, "", Lock.class).async();
     }
 
     public static long leaseOf(Lock lock) {

@@ -204,7 +204,7 @@ enum PlantedRace {
             "closed client's work|keys left|on Fray|no end after",
             new Edit(Sources.CLIENT + "Connection.java", "closed || scope.isClosed()", "closed"),
             new Edit(
-                    Sources.CLIENT + "ClientOperations.java",
+                    Sources.CLIENT + "ClientContext.java",
                     "() -> connection.start(activity, scope)",
                     "scope.isClosed() ? activity::abort : () -> connection.start(activity, scope)")),
 
