@@ -259,7 +259,7 @@ public final class ClientPort {
         int messageBytesMax = messageBytesMax(config);
         int bodyBytesMax = RequestLimits.bodyBytesMax(messageBytesMax, memory);
         FirstBytesHandler.Protocol http1 =
-                http == null ? null : after -> Http1Handler.install(after, http, bodyBytesMax, null, memory);
+                http == null ? null : after -> Http1Pipeline.install(after, http, bodyBytesMax, null, memory);
         ProtocolDetection beginning = new ProtocolDetection(
                 gate,
                 firstBytesLimit,
@@ -304,7 +304,7 @@ public final class ClientPort {
                 metricsGate,
                 firstBytesLimit,
                 null,
-                after -> Http1Handler.install(
+                after -> Http1Pipeline.install(
                         after,
                         EarlyDiagnosis.only(
                                 SiteGuard.forClients(config, content.get().http())),

@@ -1,12 +1,17 @@
 package dev.cairn.transport.net;
 
+import static dev.cairn.transport.http.HttpRequest.LOWER_CASE_HOST;
+
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.StreamingBody;
 import io.grpc.netty.shaded.io.netty.channel.ChannelConfig;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import java.io.Reader;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +28,19 @@ record Http1Request(
         @Nullable ArrivingBody arriving,
         @Nullable HttpResponse refusal,
         Runnable release) {
+    /** Returns the headers by their names in lower case. */
+    static Map<String, List<String>> headersOf(HttpRequest request) {
+        Map<String, List<String>> headers = new HashMap<>();
+        for (Map.Entry<String, String> header : request.headers()) {
+            headers.computeIfAbsent(header.getKey().toLowerCase(Locale.ROOT), name -> new ArrayList<>(1))
+                    .add(header.getValue());
+            if (header.getKey().equals("host")) {
+                headers.put(LOWER_CASE_HOST, List.of(""));
+            }
+        }
+        return headers;
+    }
+
     /** A body that its handler reads in parts. Confined to the connection's event loop. */
     static final class ArrivingBody implements StreamingBody {
         private final ChannelConfig connection;

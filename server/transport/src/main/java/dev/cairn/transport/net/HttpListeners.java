@@ -47,7 +47,7 @@ public final class HttpListeners {
      */
     private static final FirstBytesHandler.EarlyRequest BOOTSTRAPPING = new FirstBytesHandler.EarlyRequest(
             "GET /members HTTP/1.".getBytes(StandardCharsets.US_ASCII),
-            after -> Http1Handler.install(
+            after -> Http1Pipeline.install(
                     after,
                     request -> CompletableFuture.completedFuture(
                             HttpResponse.plain(503, "no cluster yet: the member is bootstrapping\n")
@@ -176,7 +176,7 @@ public final class HttpListeners {
                     gate,
                     firstBytesLimit,
                     null,
-                    after -> Http1Handler.install(
+                    after -> Http1Pipeline.install(
                             after, handler, bodyBytesMax, inParts.get(), countsResponses ? memory : null),
                     early);
             channel.pipeline().addLast(front == null ? first : front.apply(first));

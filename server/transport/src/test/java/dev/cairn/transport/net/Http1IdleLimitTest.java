@@ -73,7 +73,7 @@ class Http1IdleLimitTest {
 
     private void install(@Nullable ChannelHandler inParts) {
         channel.freezeTime();
-        Http1Handler.install(channel.pipeline().firstContext(), NO_PAGES, 1 << 20, inParts, null);
+        Http1Pipeline.install(channel.pipeline().firstContext(), NO_PAGES, 1 << 20, inParts, null);
     }
 
     private void passMinutes(int minutes, Runnable eachMinute) {
