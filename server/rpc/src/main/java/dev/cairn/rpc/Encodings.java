@@ -2,7 +2,6 @@ package dev.cairn.rpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
@@ -15,12 +14,10 @@ import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.serving.WireMessage;
 import dev.cairn.watch.EncodedResponse;
 import io.grpc.MethodDescriptor;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.AbstractList;
 import java.util.List;
 
-/** Encodes the responses outside {@code KV} that their generated classes would copy. Stateless. */
+/** Encodes long responses of other services than {@code KV}, without the copies of the generated classes. Stateless. */
 final class Encodings {
     static final MethodDescriptor<SnapshotRequest, SnapshotResponse> SNAPSHOT =
             MaintenanceGrpc.getSnapshotMethod().toBuilder(
@@ -37,23 +34,6 @@ final class Encodings {
 
     private Encodings() {}
 
-    interface Fields {
-        void writeTo(CodedOutputStream out) throws IOException;
-    }
-
-    /** Returns the fields, which must have exactly this length. */
-    static ByteString encode(int length, Fields fields) {
-        byte[] encoded = new byte[length];
-        CodedOutputStream out = CodedOutputStream.newInstance(encoded);
-        try {
-            fields.writeTo(out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        out.checkNoSpaceLeft();
-        return UnsafeByteOperations.unsafeWrap(encoded);
-    }
-
     /** The fields are in the order of their numbers. No chunk is empty. */
     private static WireMessage snapshotChunk(SnapshotResponse chunk) {
         int size = chunk.getSerializedSize();
@@ -63,7 +43,7 @@ final class Encodings {
                 .setVersionBytes(chunk.getVersionBytes())
                 .build()
                 .toByteString();
-        ByteString head = encode(size - blob.size() - tail.size(), out -> {
+        ByteString head = WireMessage.encode(size - blob.size() - tail.size(), out -> {
             outline.writeTo(out);
             out.writeTag(SnapshotResponse.BLOB_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
             out.writeUInt32NoTag(blob.size());
@@ -94,7 +74,7 @@ final class Encodings {
 
     private static ByteString keyField(ByteString key) {
         int field = LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER;
-        return encode(CodedOutputStream.computeBytesSize(field, key), out -> out.writeBytes(field, key));
+        return WireMessage.encode(CodedOutputStream.computeBytesSize(field, key), out -> out.writeBytes(field, key));
     }
 
     private static WireMessage watchResponse(EncodedResponse response) {

@@ -31,10 +31,9 @@ import java.util.concurrent.Executor;
  */
 final class KvReads {
     /**
-     * The size of the part of a response that is kept in memory. The rest is read from the store when the client takes
-     * it. The limit is smaller than what a connection writes at once, so that this memory is usually released before
-     * the next garbage collection. Otherwise, with many clients, it would be most of what is promoted to the old
-     * generation.
+     * The part of a response that is kept in memory. The rest is read from the store while the client receives it.
+     * A connection writes more than this at once, so the part is usually released before the next garbage collection.
+     * With many clients, longer parts would survive it and fill the old generation.
      */
     private static final long KEPT_BYTES_MAX = 32 << 10;
 
@@ -43,7 +42,10 @@ final class KvReads {
     private final Access access;
     private final ResponseHeaders headers;
     private final FairReads readers;
+
+    /** Where the responses wait for memory whose calls have no connection, such as those in the process. */
     private final ResponseLanes otherCallers;
+
     private final long requestBytesMax;
 
     KvReads(
@@ -123,7 +125,10 @@ final class KvReads {
         }.start(request.getSerializable());
     }
 
-    /** One read. It is created in the context of its call, and is completed by the check of the permission. */
+    /**
+     * One read, which must be created in the context of its call. {@link #start} passes the gate, {@link #authorize}
+     * checks the permission and calls {@link #complete}, and that runs {@link #read}.
+     */
     private abstract class Read extends Calls.Forwarding<AuthInfo> {
         final Caller caller = Caller.current();
         private final StreamObserver<WireMessage> call;

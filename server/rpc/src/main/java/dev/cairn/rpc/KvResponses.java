@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Turns the results of the store into the responses of {@code KV}, with the bytes that the generated classes would
  * give. Key-values of a range are copied as they are stored, and never decoded. Each response owns the deferred
- * key-values of its result. Stateless.
+ * key-values of its result: those that are read from the store only while the response is sent. Stateless.
  */
 final class KvResponses {
     private KvResponses() {}
@@ -64,7 +64,11 @@ final class KvResponses {
                 .add(outline.toBuilder().clearHeader().build().toByteString());
     }
 
-    /** @param withEnd whether to add the fields that follow the key-values */
+    /**
+     * Encodes the header and the key-values that are in memory.
+     *
+     * @param withEnd whether to add the fields that follow the key-values
+     */
     private static ByteString keptFields(RangeResponse outline, List<ByteString> keyValues, boolean withEnd) {
         int headerBytes = outline.hasHeader()
                 ? CodedOutputStream.computeMessageSize(RangeResponse.HEADER_FIELD_NUMBER, outline.getHeader())
@@ -73,7 +77,7 @@ final class KvResponses {
         for (ByteString keyValue : keyValues) {
             length += CodedOutputStream.computeBytesSize(RangeResponse.KVS_FIELD_NUMBER, keyValue);
         }
-        return Encodings.encode(length, out -> {
+        return WireMessage.encode(length, out -> {
             if (outline.hasHeader()) {
                 out.writeMessage(RangeResponse.HEADER_FIELD_NUMBER, outline.getHeader());
             }

@@ -60,7 +60,7 @@ public final class KvService {
         this.txnOperationsMax = txnOperationsMax;
     }
 
-    /** Creates the service definition. Responses bypass the generated classes, because they may be in the store. */
+    /** Creates the service definition. Responses are {@link WireMessage}s, whose key-values may still be in the store. */
     public ServerServiceDefinition bind() {
         var range = WireMessage.method(KVGrpc.getRangeMethod());
         var rangeStream = WireMessage.method(KVGrpc.getRangeStreamMethod());
@@ -80,26 +80,26 @@ public final class KvService {
     }
 
     private void range(RangeRequest request, StreamObserver<WireMessage> call) {
-        if (passes(RequestChecks.range(request), call)) {
+        if (isValid(RequestChecks.range(request), call)) {
             reads.range(request, call);
         }
     }
 
     private void rangeStream(RangeRequest request, StreamObserver<WireMessage> call) {
-        if (passes(RequestChecks.range(request), call) && passes(RangeStreamCall.check(request), call)) {
+        if (isValid(RequestChecks.range(request), call) && isValid(RangeStreamCall.check(request), call)) {
             reads.rangeStream(request, (ServerCallStreamObserver<WireMessage>) call);
         }
     }
 
     private void put(PutRequest request, StreamObserver<WireMessage> call) {
         InternalRaftRequest.Builder proposal = InternalRaftRequest.newBuilder().setPut(request);
-        if (hasSpace(proposal, call) && passes(RequestChecks.put(request), call)) {
+        if (hasSpace(proposal, call) && isValid(RequestChecks.put(request), call)) {
             propose(proposal, call);
         }
     }
 
     private void deleteRange(DeleteRangeRequest request, StreamObserver<WireMessage> call) {
-        if (passes(RequestChecks.deleteRange(request), call)) {
+        if (isValid(RequestChecks.deleteRange(request), call)) {
             propose(InternalRaftRequest.newBuilder().setDeleteRange(request), call);
         }
     }
@@ -110,15 +110,15 @@ public final class KvService {
                     checkers,
                     call,
                     () -> Optional.ofNullable(RequestChecks.txn(request, txnOperationsMax)),
-                    flaw -> checkedTxn(request, flaw.orElse(null), call));
+                    error -> checkedTxn(request, error.orElse(null), call));
         } else {
             checkedTxn(request, RequestChecks.txn(request, txnOperationsMax), call);
         }
     }
 
-    private void checkedTxn(TxnRequest request, @Nullable EtcdError flaw, StreamObserver<WireMessage> call) {
+    private void checkedTxn(TxnRequest request, @Nullable EtcdError error, StreamObserver<WireMessage> call) {
         InternalRaftRequest.Builder proposal = InternalRaftRequest.newBuilder().setTxn(request);
-        if (!hasSpace(proposal, call) || !passes(flaw, call)) {
+        if (!hasSpace(proposal, call) || !isValid(error, call)) {
             return;
         }
         if (TxnOps.isReadOnly(request)) {
@@ -132,17 +132,17 @@ public final class KvService {
         propose(InternalRaftRequest.newBuilder().setCompaction(request), call);
     }
 
-    /** Ends the call if the store is full. As in etcd, that is reported before a flaw of the request. */
+    /** Ends the call if the store is full. As in etcd, that is reported before an invalid request. */
     private boolean hasSpace(InternalRaftRequest.Builder proposal, StreamObserver<?> call) {
         return admission.admits(proposal, error -> Calls.refuse(call, error));
     }
 
-    /** Ends the call if its request has a flaw. */
-    private static boolean passes(@Nullable EtcdError flaw, StreamObserver<?> call) {
-        if (flaw != null) {
-            Calls.refuse(call, flaw);
+    /** Ends the call if the check of its request has found an error. */
+    private static boolean isValid(@Nullable EtcdError error, StreamObserver<?> call) {
+        if (error != null) {
+            Calls.refuse(call, error);
         }
-        return flaw == null;
+        return error == null;
     }
 
     private void propose(InternalRaftRequest.Builder proposal, StreamObserver<WireMessage> call) {

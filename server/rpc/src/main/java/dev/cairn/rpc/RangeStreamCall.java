@@ -34,6 +34,7 @@ final class RangeStreamCall {
     private final long requestBytesMax;
     private final ResponseAttempts attempts;
 
+    /** Null before the start, and while a chunk is built or waits for memory. {@link #drain} then does nothing. */
     @GuardedBy("lock")
     private @Nullable RangeReader reader;
 
@@ -60,7 +61,7 @@ final class RangeStreamCall {
         this.chunkKeys = request.getLimit() < 0 ? Integer.MAX_VALUE : FIRST_CHUNK_KEYS;
     }
 
-    /** Must be called while the service first handles the call. */
+    /** Must be called before the service's method returns, because grpc-java accepts no handlers afterwards. */
     static RangeStreamCall open(
             RangeRequest request,
             ServerCallStreamObserver<WireMessage> call,
@@ -69,7 +70,8 @@ final class RangeStreamCall {
             ResponseLanes otherCallers) {
         RangeStreamCall stream = new RangeStreamCall(request, call, headers, requestBytesMax, otherCallers);
         call.setOnReadyHandler(stream::drain);
-        // Without a handler, a chunk for a cancelled call would throw, and never reach the transport that closes it.
+        // grpc-java's onNext throws for a cancelled call unless it has a cancel handler. The chunk would then never
+        // reach the transport, which closes it and returns its memory. There is nothing else to free.
         call.setOnCancelHandler(() -> {});
         return stream;
     }
@@ -133,7 +135,8 @@ final class RangeStreamCall {
         drain();
     }
 
-    private WireMessage last(RangeReader source, RangeResult piece, ResponseReservation memory) throws KvException {
+    private WireMessage lastChunk(RangeReader source, RangeResult piece, ResponseReservation memory)
+            throws KvException {
         try {
             return KvResponses.chunk(
                     headers.header(source.revision()), piece.counted(source.count(), source.more()), memory);
@@ -149,7 +152,7 @@ final class RangeStreamCall {
         RangeResult piece = source.next(chunkKeys, memory);
         memory.trim();
         ended = !source.hasNext();
-        WireMessage chunk = ended ? last(source, piece, memory) : KvResponses.chunk(null, piece, memory);
+        WireMessage chunk = ended ? lastChunk(source, piece, memory) : KvResponses.chunk(null, piece, memory);
         long bytes = chunk.size();
         call.onNext(chunk);
         reader = source;

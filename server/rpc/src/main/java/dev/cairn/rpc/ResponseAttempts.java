@@ -29,7 +29,7 @@ final class ResponseAttempts {
     private final Context context;
     private final ResponseLanes lanes;
 
-    /** What the next attempt has waited for. */
+    /** The memory for the next attempt, after one has failed for lack of it. */
     private volatile @Nullable Ticket ticket;
 
     /**
@@ -45,7 +45,11 @@ final class ResponseAttempts {
         this.lanes = own == null ? otherCallers : own;
     }
 
-    /** Returns the message with the memory to send it. Closes it and throws RESPONSE_TOO_LARGE if there is none. */
+    /**
+     * Reserves the memory to send the message, and returns the message.
+     *
+     * @throws KvException if there is no memory; the message is closed, and {@link #run} lets the call wait
+     */
     static WireMessage reserved(WireMessage message) throws KvException {
         if (!message.tryReserve()) {
             message.close();

@@ -18,7 +18,7 @@ public final class RequestReservation {
     private final ConnectionMemory connection;
     private final MemoryQueue.Lane lane;
 
-    /** Counts a request that has no ticket: a short one, or one that lasts. */
+    /** Counts a request that has no ticket: a short one, or one that has become long-lived. */
     private Holding direct;
 
     private MemoryQueue.@Nullable Ticket ticket;
@@ -81,8 +81,8 @@ public final class RequestReservation {
     }
 
     /**
-     * A request that lasts, such as a campaign, may do so for ever. Other requests must not wait for its ticket, so it
-     * becomes long-lived data of its connection if that has room.
+     * Some requests, such as campaigns, stay open without limit. Others must not wait for their tickets, so such a
+     * request is counted as long-lived data of its connection instead, if there is room.
      */
     void onCheck() {
         if (ticket == null || state != State.GRANTED || direct.isArriving() || ++completeChecks <= LASTING_CHECKS) {

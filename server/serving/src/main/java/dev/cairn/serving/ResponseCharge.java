@@ -28,7 +28,7 @@ public record ResponseCharge(long ownBytes, long sharedBytes, Runnable end) {
         }
         long first = parts.retain();
         long rest = Math.max(0, memory.countOfResponse(length) - held - first);
-        // Shared parts whose first holder is gone belong to no connection.
+        // Parts that outlast their first holder belong to no connection, so the account itself counts them.
         return new ResponseCharge(held + first, rest, () -> ofAll.take(first - parts.release()));
     }
 }

@@ -66,18 +66,23 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
         WireMessage preview();
     }
 
+    /** Writes fields of a message. */
+    public interface Fields {
+        void writeTo(CodedOutputStream out) throws IOException;
+    }
+
     private final MessageLite outline;
     private final int size;
     private final int heldBytes;
     private final ResponseReservation memory;
 
     // These are set by the factories, before the message is published.
-    private boolean whole;
+    private boolean outlineIsWhole;
     private long omittedCount;
     private long bufferBytes;
     private @Nullable Sharing sharing;
 
-    /** A source follows each of the first parts. Parts and sources are dropped when they have been read. */
+    /** The n-th part is followed by the n-th source, if there is one. Both are dropped once they have been read. */
     private Iterator<ByteString> parts;
 
     private @Nullable Queue<Source> sources;
@@ -101,7 +106,7 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
     public static WireMessage of(MessageLite generated, ResponseReservation memory) {
         int size = generated.getSerializedSize();
         WireMessage message = new WireMessage(generated, Collections.emptyIterator(), size, size, memory);
-        message.whole = true;
+        message.outlineIsWhole = true;
         return message;
     }
 
@@ -116,6 +121,19 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
         return new WireMessage(outline, parts.iterator(), size, heldBytes, memory);
     }
 
+    /** Encodes a part of a message. The fields must have exactly this length. */
+    public static ByteString encode(int length, Fields fields) {
+        byte[] encoded = new byte[length];
+        CodedOutputStream out = CodedOutputStream.newInstance(encoded);
+        try {
+            fields.writeTo(out);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        out.checkNoSpaceLeft();
+        return UnsafeByteOperations.unsafeWrap(encoded);
+    }
+
     /** Records how many elements of a repeated field the outline lacks, for the log. */
     public WireMessage omitting(long count) {
         omittedCount = count;
@@ -127,12 +145,12 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
         return this;
     }
 
-    /** The method with this class as its response. */
+    /** Returns the same method with this class as the type of its responses. */
     public static <Q> MethodDescriptor<Q, WireMessage> method(MethodDescriptor<Q, ?> generated) {
         return generated.toBuilder(generated.getRequestMarshaller(), MARSHALLER).build();
     }
 
-    /** The marshaller of a server for responses that it encodes like this. */
+    /** Returns a marshaller for a server's responses, which encodes them with this function. */
     public static <R> MethodDescriptor.Marshaller<R> marshaller(Function<R, WireMessage> encoder) {
         return new MethodDescriptor.Marshaller<>() {
             @Override
@@ -156,10 +174,10 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
 
     /** Returns the generated message that a response wraps, and otherwise the response. */
     public static Object unwrap(Object response) {
-        return response instanceof WireMessage message && message.whole ? message.outline : response;
+        return response instanceof WireMessage message && message.outlineIsWhole ? message.outline : response;
     }
 
-    /** The message without its long lists. */
+    /** The message without its long lists, for those who need only its header or its counts. */
     public MessageLite outline() {
         return outline;
     }
@@ -184,8 +202,8 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
     }
 
     /**
-     * The same for a message that cannot be built again. Returns the ticket to request and wait for, or null if the
-     * message must be sent at once.
+     * Like {@link #tryReserve}, for a message that cannot be built again. Returns the ticket to request and wait for,
+     * or null if the message must be sent at once.
      */
     public MemoryQueue.@Nullable Ticket reserveLater(ResponseLanes lanes, Runnable wake) {
         return memory.ticketForBuffers(lanes, Math.max(0, heldBytes - bufferBytes), heldBytes, wake);
@@ -215,8 +233,8 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
     @Override
     public int read(ByteBuffer target) throws IOException {
         int wanted = target.remaining();
-        if (whole && left == size && wanted > 0) {
-            encode(target);
+        if (outlineIsWhole && left == size && wanted > 0) {
+            encodeGenerated(target);
         }
         fill(target);
         int done = wanted - target.remaining();
@@ -224,7 +242,7 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
         return done == 0 && wanted > 0 ? -1 : done;
     }
 
-    private void encode(ByteBuffer target) throws IOException {
+    private void encodeGenerated(ByteBuffer target) throws IOException {
         if (target.remaining() < size) {
             part = outline.toByteString();
             return;
@@ -328,16 +346,12 @@ public final class WireMessage extends InputStream implements KnownLength, Reada
 
         /** Adds an embedded message, and uses up its builder. */
         public Builder addField(int number, Builder content) {
-            byte[] prefix = new byte
-                    [CodedOutputStream.computeTagSize(number) + CodedOutputStream.computeUInt64SizeNoTag(content.size)];
-            CodedOutputStream out = CodedOutputStream.newInstance(prefix);
-            try {
+            int prefixBytes =
+                    CodedOutputStream.computeTagSize(number) + CodedOutputStream.computeUInt64SizeNoTag(content.size);
+            add(encode(prefixBytes, out -> {
                 out.writeTag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
                 out.writeUInt64NoTag(content.size);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            add(UnsafeByteOperations.unsafeWrap(prefix));
+            }));
             for (ByteString part : content.parts) {
                 add(part).add(content.sources.remove());
             }
