@@ -60,7 +60,7 @@ public final class KvService {
         this.txnOperationsMax = txnOperationsMax;
     }
 
-    /** Creates the service definition. Responses are {@link WireMessage}s, whose key-values may still be in the store. */
+    /** Creates the service definition. It sends {@link WireMessage}s, whose key-values may still be in the store. */
     public ServerServiceDefinition bind() {
         var range = WireMessage.method(KVGrpc.getRangeMethod());
         var rangeStream = WireMessage.method(KVGrpc.getRangeStreamMethod());
