@@ -1,5 +1,7 @@
 package dev.cairn.http2;
 
+import dev.cairn.serving.ConnectionMemory;
+import dev.cairn.serving.PortMemory;
 import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 
@@ -14,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * of the connection arrives under the old setting.
  */
 final class ReceiveWindows {
-    static final int CONNECTION_BYTES = 1 << 20;
+    static final int CONNECTION_BYTES = PortMemory.WINDOW_BYTES;
 
     /** The default of the protocol. Clients that cannot split a request rely on it. */
     static final int STREAM_BYTES = Http2.INITIAL_WINDOW;
@@ -22,13 +24,22 @@ final class ReceiveWindows {
     /** Enough for the length of a message, and for a small request. */
     static final int NARROW_BYTES = 2048;
 
+    /** A stream that receives data. */
+    interface Receiver {
+        /** Whether the request cannot go on before memory is free. */
+        boolean awaitsMemory();
+
+        /** Reopens the stream's window if the stream can take more data. */
+        void updateReceiveWindow();
+    }
+
     private final FrameWriter writer;
     private final Turns turns;
-    private final Collection<ConnectionStream> streams;
+    private final Collection<? extends Receiver> streams;
     private int initialBytes = STREAM_BYTES;
     private int consumedBytes;
 
-    ReceiveWindows(FrameWriter writer, Turns turns, Collection<ConnectionStream> streams) {
+    ReceiveWindows(FrameWriter writer, Turns turns, Collection<? extends Receiver> streams) {
         this.writer = writer;
         this.turns = turns;
         this.streams = streams;
@@ -52,7 +63,7 @@ final class ReceiveWindows {
         if (initialBytes != NARROW_BYTES) {
             announce(NARROW_BYTES);
             // The setting also shrinks the windows of the streams that may go on.
-            streams.forEach(ConnectionStream::updateReceiveWindow);
+            streams.forEach(Receiver::updateReceiveWindow);
             widenLater();
         }
     }
@@ -63,7 +74,7 @@ final class ReceiveWindows {
     }
 
     private void widen() {
-        if (streams.stream().anyMatch(ConnectionStream::awaitsMemory)) {
+        if (streams.stream().anyMatch(Receiver::awaitsMemory)) {
             widenLater();
         } else {
             announce(STREAM_BYTES);

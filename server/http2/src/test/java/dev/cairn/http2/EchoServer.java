@@ -3,6 +3,8 @@ package dev.cairn.http2;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.serving.OverloadListener;
+import dev.cairn.serving.PortMemory;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Context;
@@ -85,6 +87,7 @@ final class EchoServer implements AutoCloseable {
     final AtomicInteger counted = new AtomicInteger();
 
     final MemoryAccount responses;
+    final GrpcSettings settings;
     final GrpcConnections connections;
     private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final ExecutorService others = Executors.newFixedThreadPool(2);
@@ -127,7 +130,7 @@ final class EchoServer implements AutoCloseable {
                 };
             }
         };
-        GrpcSettings settings = new GrpcSettings(
+        settings = new GrpcSettings(
                 MESSAGE_BYTES_MAX,
                 1 << 16,
                 100,

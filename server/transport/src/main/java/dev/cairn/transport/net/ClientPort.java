@@ -3,9 +3,9 @@ package dev.cairn.transport.net;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.http2.GrpcSettings;
-import dev.cairn.http2.PortMemory;
 import dev.cairn.incident.Incident;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.serving.PortMemory;
 import dev.cairn.transport.calls.OverloadIncidents;
 import dev.cairn.transport.calls.RequestLimits;
 import dev.cairn.transport.http.EarlyDiagnosis;
@@ -259,7 +259,7 @@ public final class ClientPort {
         int messageBytesMax = messageBytesMax(config);
         int bodyBytesMax = RequestLimits.bodyBytesMax(messageBytesMax, memory);
         FirstBytesHandler.Protocol http1 =
-                http == null ? null : after -> Http1Handler.install(after, http, bodyBytesMax, null, memory);
+                http == null ? null : after -> Http1Pipeline.install(after, http, bodyBytesMax, null, memory);
         ProtocolDetection beginning = new ProtocolDetection(
                 gate,
                 firstBytesLimit,
@@ -304,7 +304,7 @@ public final class ClientPort {
                 metricsGate,
                 firstBytesLimit,
                 null,
-                after -> Http1Handler.install(
+                after -> Http1Pipeline.install(
                         after,
                         EarlyDiagnosis.only(
                                 SiteGuard.forClients(config, content.get().http())),
