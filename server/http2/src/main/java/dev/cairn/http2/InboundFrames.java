@@ -61,7 +61,7 @@ final class InboundFrames implements FrameReader.FrameListener {
             stream.data(data, flowBytes, endsStream);
         } else if (lifecycle.isIdle(id)) {
             throw Http2ProtocolException.ofConnection(Http2.PROTOCOL_ERROR, "DATA frame on idle stream");
-        } else if (!lifecycle.ignores(id)) {
+        } else if (!lifecycle.ignores(id) && !out.mayHaveReset(id)) {
             throw Http2ProtocolException.ofStream(id, Http2.STREAM_CLOSED, "DATA frame on closed stream");
         }
     }
@@ -105,6 +105,10 @@ final class InboundFrames implements FrameReader.FrameListener {
             throw Http2ProtocolException.ofConnection(Http2.PROTOCOL_ERROR, "client stream ID must be odd");
         }
         if (!lifecycle.isIdle(id)) {
+            if (out.mayHaveReset(id) && decoded.method() == null) {
+                // These are the trailers of a request.
+                return;
+            }
             throw Http2ProtocolException.ofConnection(Http2.STREAM_CLOSED, "HEADERS frame on closed stream");
         }
         lifecycle.onStreamOpened(id);

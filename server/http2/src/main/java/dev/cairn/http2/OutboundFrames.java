@@ -42,6 +42,8 @@ final class OutboundFrames {
     private boolean flushing;
     private boolean closed;
 
+    private int highestReset;
+
     OutboundFrames(ChannelHandlerContext ctx, SendQueue queue, WriteBudget rounds, PingGuard pings) {
         this.writer = new FrameWriter(ctx);
         this.queue = queue;
@@ -194,7 +196,16 @@ final class OutboundFrames {
     }
 
     void writeReset(int id, int error) {
+        highestReset = Math.max(highestReset, id);
         writer.reset(id, error);
+    }
+
+    /**
+     * Whether this side may have reset the stream. Frames that were on their way then get no answer (RFC 9113, 5.1). One
+     * number stands for all such streams, because the RFC permits discarding the frames of any closed stream.
+     */
+    boolean mayHaveReset(int id) {
+        return id <= highestReset;
     }
 
     /**

@@ -181,6 +181,19 @@ class HostileClientTest {
     }
 
     @Test
+    void shouldDiscardWhatWasOnItsWayToAResetStream() throws IOException {
+        try (RawClient client = new RawClient(server.port()).greeted()) {
+            client.call(1, "/test.Echo/Nope", false);
+            assertThat(client.awaitReset()).isEqualTo(Http2.NO_ERROR);
+
+            client.frame(Http2.DATA, 0, 1, new byte[100])
+                    .frame(Http2.HEADERS, Http2.END_HEADERS | Http2.END_STREAM, 1)
+                    .call(3, "/test.Echo/Nope", false);
+            assertThat(client.await(Http2.RST_STREAM)).isEqualTo("3:00000000");
+        }
+    }
+
+    @Test
     void shouldLimitUnrequestedDataToTheWindow() throws IOException {
         try (RawClient client = new RawClient(server.port()).greeted()) {
             client.call(1, "/test.Echo/Later", false);
@@ -189,7 +202,7 @@ class HostileClientTest {
             for (int i = 0; i <= ReceiveWindows.CONNECTION_BYTES / rest.length + 2; i++) {
                 client.frame(Http2.DATA, 0, 1, rest);
             }
-            assertThat(client.awaitReset()).isIn(Http2.FLOW_CONTROL_ERROR, Http2.NO_ERROR, Http2.STREAM_CLOSED);
+            assertThat(client.awaitReset()).isIn(Http2.FLOW_CONTROL_ERROR, Http2.NO_ERROR);
         }
     }
 
