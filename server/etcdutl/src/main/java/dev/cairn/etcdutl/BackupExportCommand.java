@@ -75,8 +75,9 @@ final class BackupExportCommand implements Callable<Integer> {
         BackupSource backups = options.backups();
         long first = firstRevision.isPresent() ? firstRevision.get() : PointSource.firstRevision(backups);
         PrintWriter err = spec.commandLine().getErr();
-        Path part = directory.resolve(
-                file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
+        Path part = Files.createTempFile(directory, file.getFileName() + ".", ".part");
+        // Only the unique name is needed. DatabaseWriter creates the file, and fails if it exists.
+        Files.delete(part);
         Path scratch = options.scratchIn(directory);
         PointSource source;
         try (ProgressLine progress = new ProgressLine(err)) {
