@@ -21,14 +21,24 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether this member is the <i>writer</i> of its cluster's backups, and which timeline it writes.
  *
- * <p>Normally the leader is the writer. Another member stands in if the leader runs etcd, or lacks the directory, the
- * key, the bucket or the archive that other members have. One with the same equipment stands in if its
- * {@link Readiness} is higher. Of the best members, voters go before learners, and then the lowest ID wins. Raft's
- * leadership never moves for backups. Members learn all this from their reports, which also carry the
+ * <pre>
+ * state      event                                                   next state
+ * Standby    the member is chosen                                    Starting
+ * Starting   the timeline of the current term has been announced     Writing
+ * Writing    a new term begins, and the member is chosen for it too  Starting
+ * any        another member is chosen, or there is no leader         Standby
+ * </pre>
+ *
+ * <p>One call of {@link #update} may take several of these steps.
+ *
+ * <p><b>Choice.</b> Normally the leader is chosen. Another member stands in if the leader runs etcd, or lacks the
+ * directory, the key, the bucket or the archive that other members have. A member with the same capabilities stands in
+ * if its {@link Readiness} is higher. Of the best members, voters go before learners, and then the lowest ID wins.
+ * Raft's leadership never moves for backups. Members learn all this from their reports, which also carry the
  * {@link Timelines}. Two members may write at the same time for some seconds, which does no harm.
  *
- * <p>A writer begins only after it has told a majority the ID of its timeline, so that its successor knows the ID even
- * if this member is lost. It waits at most {@link #TELL_NANOS_MAX} for that majority.
+ * <p><b>Announcement.</b> A writer begins only after it has sent the ID of its timeline to a majority, so that its
+ * successor knows the ID even if this member is lost. It waits at most {@link #ANNOUNCE_NANOS_MAX} for that majority.
  *
  * <p>One thread at a time calls {@link #update} and {@link #leave}; any thread calls the rest.
  */
@@ -37,10 +47,20 @@ final class WriterRole {
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** After this time, a writer begins although it has not reached a majority. */
-    private static final long TELL_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+    private static final long ANNOUNCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     /** How long a member that stops waits for the reports of its peers. */
     private static final long LEAVE_MILLIS = 1000;
+
+    private sealed interface State {}
+
+    /** Another member writes, or none does. */
+    private record Standby() implements State {}
+
+    /** The member is chosen, and waits for the timeline of this term to be drawn, stored and announced. */
+    private record Starting() implements State {}
+
+    private record Writing(Timeline timeline, long sinceNanos) implements State {}
 
     private final BackupHost host;
     private final Timelines timelines;
@@ -49,26 +69,30 @@ final class WriterRole {
     /**
      * One round of requests for the members' reports.
      *
-     * @param told the timeline that the requests announced; null if they announced none
+     * @param sent the timeline that the requests announce; null for none
      */
-    private record Poll(long term, @Nullable Timeline told, CompletableFuture<List<MemberOverview>> rows) {}
+    private record Poll(long term, @Nullable Timeline sent, CompletableFuture<List<MemberOverview>> rows) {}
 
     private @Nullable Poll pending;
     private @Nullable Poll answered;
     private long nextPollNanos;
-    private long toldId;
-    private long firstToldNanos;
+
+    /** The ID of the timeline that was last sent to the peers, and when it was first sent. */
+    private long sentId;
+
+    private long firstSentNanos;
+
+    /** The ID of the last timeline whose announcement has ended. */
     private long announcedId;
 
     /** The last term in which this member was seen to lead. */
     private long ledTerm = -1;
 
-    private boolean chosen;
     private boolean hasEtcdPeer;
     private volatile boolean peerEncrypts;
     private volatile boolean peerUploadFails;
-    private volatile @Nullable Timeline writing;
-    private volatile long writingSinceNanos;
+    private volatile State state = new Standby();
+    private volatile long epoch;
 
     /** @param own returns the report of this member */
     WriterRole(BackupHost host, Supplier<BackupStatus> own) {
@@ -80,17 +104,17 @@ final class WriterRole {
     /** The timeline that this member writes; null if it writes none. */
     @Nullable
     Timeline writing() {
-        return writing;
+        return state instanceof Writing writing ? writing.timeline() : null;
     }
 
-    /** For how long this member has written its present timeline. */
+    /** For how long this member has written its present timeline; 0 if it writes none. */
     long nanosAsWriter() {
-        return host.nanos().nanos() - writingSinceNanos;
+        return state instanceof Writing writing ? host.nanos().nanos() - writing.sinceNanos() : 0;
     }
 
-    /** A value that changes whenever this member begins or ceases to write a timeline. */
-    Object writerTerm() {
-        return List.of(writing != null, writingSinceNanos);
+    /** A number that rises whenever this member begins or ceases to write a timeline. */
+    long writerTerm() {
+        return epoch;
     }
 
     /** Whether another member has reported that it cannot use the bucket. */
@@ -113,7 +137,7 @@ final class WriterRole {
 
     /** Whether this member is about to write, so that {@link #update} should be called again soon. */
     boolean isStarting() {
-        return chosen && writing == null;
+        return state instanceof Starting;
     }
 
     /** Merges the timelines that a peer reports, if the peer belongs to the same bootstrap. */
@@ -131,7 +155,7 @@ final class WriterRole {
         if (last == null || last.term() != term || nowNanos - nextPollNanos >= 0) {
             poll(term, nowNanos);
         }
-        chosen = host.status().hasLeader() && isChosen(term);
+        boolean chosen = host.status().hasLeader() && isChosen(term);
         if (host.status().isLeader() && host.status().term() == term) {
             ledTerm = term;
         }
@@ -143,37 +167,34 @@ final class WriterRole {
         boolean durable = timelines.persist();
         Timeline current = timelines.current();
         if (current == null || current.term() != term) {
-            setWriting(null);
+            enter(chosen ? new Starting() : new Standby());
             return;
         }
-        if ((chosen || ledTerm == term) && durable && current.id() != toldId) {
+        if ((chosen || ledTerm == term) && durable && current.id() != sentId) {
             poll(term, nowNanos);
         }
-        setWriting(chosen && current.id() == announcedId ? current : null);
+        if (!chosen) {
+            enter(new Standby());
+        } else if (current.id() != announcedId) {
+            enter(new Starting());
+        } else {
+            write(current);
+        }
     }
 
     /** Whether the leader draws the ID of this term, as far as this member knows. Otherwise the writer does. */
     private boolean leaderDraws(long term) {
         Poll poll = answered;
-        if (poll == null || poll.term() != term) {
-            return false;
-        }
-        List<MemberOverview> rows = poll.rows().join();
-        return allReportReadiness(rows)
-                && leaderRow(rows)
-                        .filter(row -> backups(row).getReadiness() > 0)
+        return poll != null
+                && poll.term() == term
+                && leaderRow(poll.rows().join())
+                        .filter(row -> row.getReport().hasBackups())
                         .isPresent();
-    }
-
-    /** Members of earlier releases choose by equipment alone, and all members must choose alike. */
-    private static boolean allReportReadiness(List<MemberOverview> rows) {
-        return rows.stream()
-                .allMatch(row -> !backups(row).getCanStandIn() || backups(row).getReadiness() > 0);
     }
 
     /**
      * Asks the peers once more, when this member stops. Returns whether it has a <i>successor</i>: a healthy member
-     * with its equipment and its entries that is not stopping. A member reports that it stops before it asks, so two
+     * with its capabilities and its entries that is not stopping. A member reports that it stops before it asks, so two
      * members never rely on each other.
      *
      * @param index the last entry that this member may have acknowledged
@@ -186,11 +207,11 @@ final class WriterRole {
             return false;
         }
         learnFrom(rows);
-        int needed = equipment(own.get());
+        int needed = capabilities(own.get());
         return rows.stream()
                 .anyMatch(row -> backups(row).getCanStandIn()
                         && Readiness.isReady(backups(row).getReadiness())
-                        && equipment(backups(row)) >= needed
+                        && capabilities(backups(row)) >= needed
                         && Math.max(
                                         row.getReport().getAppliedIndex(),
                                         row.getReport().getVitals().getCommittedIndex())
@@ -211,32 +232,39 @@ final class WriterRole {
         return timelines.persist() ? timelines.latest() : null;
     }
 
-    private void setWriting(@Nullable Timeline next) {
-        Timeline before = writing;
-        if (next != null && (before == null || before.id() != next.id())) {
-            writingSinceNanos = host.nanos().nanos();
-            LOG.atInfo()
-                    .setMessage(
-                            host.status().isLeader()
-                                    ? "writing the backups"
-                                    : "writing the backups in place of the leader")
-                    .addKeyValue("timeline", BackupDirectory.hex(next.id()))
-                    .log();
+    private void write(Timeline timeline) {
+        if (state instanceof Writing writing && writing.timeline().id() == timeline.id()) {
+            // The known end of the timeline may have moved.
+            state = new Writing(timeline, writing.sinceNanos());
+            return;
         }
-        writing = next;
+        LOG.atInfo()
+                .setMessage(
+                        host.status().isLeader() ? "writing the backups" : "writing the backups in place of the leader")
+                .addKeyValue("timeline", BackupDirectory.hex(timeline.id()))
+                .log();
+        enter(new Writing(timeline, host.nanos().nanos()));
+    }
+
+    private void enter(State next) {
+        // The epoch rises first, so that no thread sees the new state with the old epoch.
+        if (state instanceof Writing || next instanceof Writing) {
+            epoch++;
+        }
+        state = next;
     }
 
     private void poll(long term, long nowNanos) {
         if (pending != null) {
             return;
         }
-        Timeline told = timelines.persist() ? timelines.current() : null;
-        if (told != null && told.id() != toldId) {
-            toldId = told.id();
-            firstToldNanos = nowNanos;
+        Timeline sent = timelines.persist() ? timelines.current() : null;
+        if (sent != null && sent.id() != sentId) {
+            sentId = sent.id();
+            firstSentNanos = nowNanos;
         }
         nextPollNanos = nowNanos + POLL_NANOS;
-        pending = new Poll(term, told, ask());
+        pending = new Poll(term, sent, ask());
         collect(nowNanos);
     }
 
@@ -273,9 +301,9 @@ final class WriterRole {
         List<MemberOverview> voters =
                 rows.stream().filter(row -> !row.getLearner()).toList();
         boolean majority = voters.stream().filter(WriterRole::responded).count() > voters.size() / 2;
-        Timeline told = poll.told();
-        if (told != null && (majority || nowNanos - firstToldNanos >= TELL_NANOS_MAX)) {
-            announcedId = told.id();
+        Timeline sent = poll.sent();
+        if (sent != null && (majority || nowNanos - firstSentNanos >= ANNOUNCE_NANOS_MAX)) {
+            announcedId = sent.id();
         }
         // If the leader did not respond, keep the previous answers of this term. Its flags cannot have changed.
         Poll before = answered;
@@ -291,25 +319,21 @@ final class WriterRole {
             return leads && !own.get().getKeyMissing();
         }
         List<MemberOverview> rows = poll.rows().join();
-        boolean byReadiness = allReportReadiness(rows);
-        Comparator<BackupStatus> fitness = Comparator.comparingInt(WriterRole::equipment)
-                .thenComparingInt(member -> byReadiness ? member.getReadiness() : 0);
+        Comparator<BackupStatus> rank =
+                Comparator.comparingInt(WriterRole::capabilities).thenComparingInt(BackupStatus::getReadiness);
         Optional<MemberOverview> standIn = rows.stream()
                 .filter(row -> row.getId() != host.status().leader())
                 .filter(row -> backups(row).getCanStandIn())
-                .min(Comparator.comparing(WriterRole::backups, fitness.reversed())
+                .min(Comparator.comparing(WriterRole::backups, rank.reversed())
                         .thenComparing(MemberOverview::getLearner)
                         .thenComparing(MemberOverview::getId, Long::compareUnsigned));
         Predicate<BackupStatus> outranked = member ->
-                standIn.filter(row -> fitness.compare(member, backups(row)) < 0).isPresent();
+                standIn.filter(row -> rank.compare(member, backups(row)) < 0).isPresent();
         if (leads) {
             return !outranked.test(own.get());
         }
-        // A leader of an earlier release keeps writing even if another member is better equipped. It does not report
-        // that it can stand in, so it is not replaced.
         boolean needed = leaderRow(rows)
-                .filter(leader -> !leader.getReport().hasBackups()
-                        || (backups(leader).getCanStandIn() && outranked.test(backups(leader))))
+                .filter(leader -> !leader.getReport().hasBackups() || outranked.test(backups(leader)))
                 .isPresent();
         return needed
                 && standIn.filter(row -> row.getId() == host.identity().memberId())
@@ -320,7 +344,7 @@ final class WriterRole {
      * Ranks a member by what its flags let it write. A bucket counts more than an archive, and a member that lacks the
      * key ranks lowest.
      */
-    private static int equipment(BackupStatus member) {
+    private static int capabilities(BackupStatus member) {
         return member.getKeyMissing()
                 ? 0
                 : 1 + (member.getUploadWindowSeconds() > 0 ? 2 : 0) + (member.getArchives() ? 1 : 0);
