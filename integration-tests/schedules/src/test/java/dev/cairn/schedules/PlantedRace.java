@@ -101,7 +101,7 @@ enum PlantedRace {
             Scenario.BACKUP_GAP,
             "segments in the bucket",
             new Edit(
-                    "server/backup/src/main/java/dev/cairn/backup/schedule/Uploads.java",
+                    "server/backup/src/main/java/dev/cairn/backup/schedule/SegmentUploads.java",
                     "archive != null && mayFill",
                     "archive != null && archive.filler().isIdle()")),
 

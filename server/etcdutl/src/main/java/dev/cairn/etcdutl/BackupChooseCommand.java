@@ -1,9 +1,9 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Branch;
-import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.Branch;
+import dev.cairn.backup.destination.BranchChoice;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.proto.cairnpb.MemberOverview;
@@ -54,11 +54,11 @@ final class BackupChooseCommand implements Callable<Integer> {
             long id = branch.isPresent() ? PointOptions.branchId(branch.get()) : awaitTimeline(backups, scratch);
             BranchChoice selection = backups.open(scratch, progress);
             Branch chosen = selection.branchOf(id);
-            List<Branch> elders = branch.isPresent() ? List.of() : selection.eldersThatWentOn(chosen);
-            if (!elders.isEmpty()) {
+            List<Branch> older = branch.isPresent() ? List.of() : selection.olderBranchesStillWritten(chosen);
+            if (!older.isEmpty()) {
                 throw new CommandException(
                         "an older cluster went on after this one had begun, so this may be a restore drill or a clone:"
-                                + selection.list(elders)
+                                + selection.list(older)
                                 + "\nIf this one is to replace it, stop the older one, and add --branch="
                                 + BackupDirectory.hex(chosen.id()),
                         CommandException.FAILURE);

@@ -2,10 +2,10 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
-import dev.cairn.backup.archive.Branch;
-import dev.cairn.backup.archive.Coverage;
-import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.Branch;
+import dev.cairn.backup.destination.BranchChoice;
+import dev.cairn.backup.destination.Coverage;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.json.JsonWriter;

@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.config.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.backup.remote.BackupBucket;
-import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.backup.remote.SnapshotDownload;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.config.ConfigException;

@@ -2,7 +2,7 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
@@ -84,7 +84,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
             Directories.deleteTree(scratch);
         }
         BackupSource.Found found = source.found();
-        PointInTime plan = found.way();
+        PointInTime plan = found.point();
         if (limit != null && plan.time().plus(limit).isBefore(now)) {
             problems.add("the state is older than " + maxAge.orElseThrow());
         } else if (limit != null && plan.time().isAfter(Instant.now().plus(SKEW))) {

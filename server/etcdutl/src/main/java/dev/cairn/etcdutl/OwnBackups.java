@@ -2,10 +2,10 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.Marker;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.Branch;
 import dev.cairn.backup.remote.BackupBucket;
-import dev.cairn.backup.remote.BackupSource;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.config.ConfigException;

@@ -1,10 +1,10 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.Branch;
+import dev.cairn.backup.destination.BranchChoice;
 import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.CompactedHistory;
@@ -118,7 +118,7 @@ final class PointSource implements RestoredDirectory.Source {
     }
 
     PointInTime plan() {
-        return found().way();
+        return found().point();
     }
 
     long startRevision() {

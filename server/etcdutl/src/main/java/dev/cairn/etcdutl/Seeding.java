@@ -1,9 +1,9 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.PointInTime;
-import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.Branch;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;

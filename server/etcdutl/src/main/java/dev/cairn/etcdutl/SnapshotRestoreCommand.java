@@ -3,7 +3,7 @@ package dev.cairn.etcdutl;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;

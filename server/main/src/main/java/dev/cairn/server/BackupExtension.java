@@ -1,8 +1,8 @@
 package dev.cairn.server;
 
-import dev.cairn.backup.archive.Outline;
+import dev.cairn.backup.destination.ListingLimits;
 import dev.cairn.backup.schedule.BackupHost;
-import dev.cairn.backup.schedule.BackupRoom;
+import dev.cairn.backup.schedule.FreeSpace;
 import dev.cairn.backup.schedule.ScheduledBackups;
 import dev.cairn.backup.schedule.Timelines;
 import dev.cairn.config.ServerConfig;
@@ -40,10 +40,10 @@ final class BackupExtension implements Extension {
                 directories::bootstrapId,
                 directories.directory(),
                 ScheduledBackups.openLink(state.walDirectory(), state.identity().clusterId(), upgraded),
-                BackupRoom.beside(
+                FreeSpace.reservingFor(
                         List.of(config.memberDir(), state.walDirectory()),
                         () -> Math.max(0, quota - store.fileBytesWithoutOverhead())),
-                Outline.Limits.DEFAULT,
+                ListingLimits.DEFAULT,
                 name -> resources.threads.owner.newPool(name, 1),
                 Clock.systemUTC(),
                 NanoClock.SYSTEM);

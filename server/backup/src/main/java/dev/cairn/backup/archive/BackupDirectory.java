@@ -15,23 +15,15 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names and lists the files in the backup directory of one bootstrap of a cluster. Immutable; each listing reads the
- * directory again.
+ * Formats and parses the names of the files in the backup directory of one bootstrap of a cluster. Immutable.
  *
  * <pre>
  * BACKUP-DIR/CLUSTER-BOOTSTRAP/
@@ -65,7 +57,8 @@ public final class BackupDirectory {
     /** Sorts after the names of all segments, and before those of all markers and links. */
     public static final String AFTER_SEGMENTS = "a";
 
-    private static final int SAMPLE_FILES = 1000;
+    /** The timeline of the files of earlier releases, whose names have none. */
+    public static final long NO_TIMELINE = 0;
 
     private final Path top;
     private final Path path;
@@ -98,9 +91,9 @@ public final class BackupDirectory {
             }
         }
 
-        /** See {@link LegacyLayout}. */
+        /** Whether an earlier release wrote the file, so that its name has no timeline. */
         public boolean isLegacy() {
-            return timeline == LegacyLayout.NO_TIMELINE;
+            return timeline == NO_TIMELINE;
         }
 
         public Position position() {
@@ -108,7 +101,7 @@ public final class BackupDirectory {
         }
 
         /** The earliest time at which the backup may have been begun. */
-        long begunMillis() {
+        public long begunMillis() {
             return time.minusSeconds(1).toEpochMilli();
         }
     }
@@ -147,9 +140,9 @@ public final class BackupDirectory {
                     : new Segment(file, after, line, timeline, memberId, Long.parseLong(created), end, Position.OPEN);
         }
 
-        /** See {@link LegacyLayout}. */
+        /** Whether an earlier release wrote the file, so that its name has no timeline. */
         public boolean isLegacy() {
-            return timeline == LegacyLayout.NO_TIMELINE;
+            return timeline == NO_TIMELINE;
         }
 
         /** The ID that the name and the header have in the place of the timeline. */
@@ -167,7 +160,7 @@ public final class BackupDirectory {
         }
 
         /** The lowest name that a segment of the same writer and first revision has if it was created at that time. */
-        String nameAt(long millis) {
+        public String nameAt(long millis) {
             return segmentStem(after, (isLegacy() ? "" : "t") + hex(namedTimeline()), member, millis);
         }
 
@@ -236,37 +229,6 @@ public final class BackupDirectory {
         }
     }
 
-    /**
-     * Lists the directories of bootstraps in the backup directory whose names match the predicate. Each result has all
-     * markers and links, but at most {@link #SAMPLE_FILES} files from each of the two levels.
-     */
-    public List<Inventory> siblings(Predicate<String> names) throws IOException {
-        List<Inventory> found = new ArrayList<>();
-        for (Path each : Directories.list(top)) {
-            if (isBootstrapDirectory(nameOf(each)) && names.test(nameOf(each))) {
-                found.add(named(top, nameOf(each)).sample());
-            }
-        }
-        return found;
-    }
-
-    private Inventory sample() throws IOException {
-        List<Path> files = new ArrayList<>();
-        for (Path level : List.of(path, archive())) {
-            int limit = files.size() + SAMPLE_FILES;
-            forEachName(level, name -> {
-                if (isMarkerOrLink(name) || (files.size() < limit && isBackup(name))) {
-                    files.add(level.resolve(name));
-                }
-            });
-        }
-        return inventory(files);
-    }
-
-    private static boolean isMarkerOrLink(String name) {
-        return name.compareTo(AFTER_SEGMENTS) > 0 && (Marker.parse(name) != null || BackupLink.parse(name) != null);
-    }
-
     /** The directory of the full backups. */
     public Path path() {
         return path;
@@ -275,6 +237,14 @@ public final class BackupDirectory {
     /** The name of the directory of the bootstrap. */
     public String name() {
         return nameOf(path);
+    }
+
+    /** The ID that stands in for the timeline of this directory's legacy files: the last ID in its name. */
+    public long legacyTimeline() {
+        String name = name();
+        return isBootstrapDirectory(name)
+                ? Long.parseUnsignedLong(name.substring(name.length() - 16), 16)
+                : name.hashCode();
     }
 
     /** The value of {@code --backup-dir}. */
@@ -311,45 +281,9 @@ public final class BackupDirectory {
         return segmentPrefix(after) + '-' + timeline + '-' + hex(member) + '-' + created;
     }
 
-    /** All full backups, oldest first; empty when the directory does not exist. */
-    public List<Full> fulls() throws IOException {
-        return inventory(files(path)).files().fulls();
-    }
-
-    /** All segments, by revision. */
-    public List<Segment> segments() throws IOException {
-        return inventory(files(archive())).files().segments();
-    }
-
     /** The file of a link. */
     public Path file(BackupLink link) {
         return archive().resolve(link.name());
-    }
-
-    /** Lists all files into memory, which an {@link Outline} avoids. Empty if the directory does not exist. */
-    public Inventory inventory() throws IOException {
-        List<Path> files = new ArrayList<>(files(path));
-        files.addAll(files(archive()));
-        return inventory(files);
-    }
-
-    /** Builds an inventory from these file names alone. The files need not exist. */
-    public Inventory inventory(Collection<Path> files) {
-        List<Full> fulls = new ArrayList<>();
-        List<Segment> segments = new ArrayList<>();
-        Set<Marker> markers = new HashSet<>();
-        Set<BackupLink> links = new HashSet<>();
-        for (Path file : files) {
-            if (!archive().equals(file.getParent())) {
-                Optional.ofNullable(fullNamed(nameOf(file))).ifPresent(fulls::add);
-            } else if (nameOf(file).endsWith(".log")) {
-                Optional.ofNullable(segmentNamed(nameOf(file))).ifPresent(segments::add);
-            } else {
-                Optional.ofNullable(Marker.parse(nameOf(file))).ifPresent(markers::add);
-                Optional.ofNullable(BackupLink.parse(nameOf(file))).ifPresent(links::add);
-            }
-        }
-        return new Inventory(this, new Catalog(fulls, segments), markers, links, Omissions.NONE);
     }
 
     /** Durably creates the empty file of a marker or a link in the directory of the segments. */
@@ -362,11 +296,6 @@ public final class BackupDirectory {
     /** The path of a file relative to the backup directory. It begins with the directory of the bootstrap. */
     public String relative(Path file) {
         return top.relativize(file).toString().replace(file.getFileSystem().getSeparator(), "/");
-    }
-
-    /** Whether a full backup or a segment could have this name. */
-    public static boolean isBackup(String name) {
-        return FULL.matcher(name).matches() || SEGMENT.matcher(name).matches() || LegacyLayout.isBackup(name);
     }
 
     /** Whether the directory of a bootstrap could have this name. */
@@ -382,16 +311,6 @@ public final class BackupDirectory {
     /** The prefix of the names of all segments that begin right after this revision. */
     public static String segmentPrefix(long after) {
         return decimal(after + 1);
-    }
-
-    private static List<Path> files(Path level) throws IOException {
-        List<Path> files = new ArrayList<>();
-        forEachName(level, name -> {
-            if (isBackup(name) || isMarkerOrLink(name)) {
-                files.add(level.resolve(name));
-            }
-        });
-        return files;
     }
 
     /** Passes on the names in a local directory, in no particular order; none if the directory does not exist. */
@@ -421,8 +340,7 @@ public final class BackupDirectory {
     }
 
     /** Parses a file name. Returns null if it is not the name of a full backup. */
-    @Nullable
-    Full fullNamed(String fileName) {
+    public @Nullable Full fullNamed(String fileName) {
         Matcher name = FULL.matcher(fileName);
         if (!name.matches()) {
             return LegacyLayout.fullNamed(path, fileName);

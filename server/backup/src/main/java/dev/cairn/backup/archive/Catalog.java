@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +30,7 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
             .thenComparingLong(Segment::created)
             .thenComparing(Segment::file);
 
-    static final Comparator<Full> FULL_ORDER = Comparator.comparingLong(Full::revision)
+    public static final Comparator<Full> FULL_ORDER = Comparator.comparingLong(Full::revision)
             .thenComparingLong(Full::index)
             .thenComparing(Full::time)
             .thenComparing(Full::file);
@@ -39,6 +40,11 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
     public Catalog {
         fulls = fulls.stream().distinct().sorted(FULL_ORDER).toList();
         segments = segments.stream().distinct().sorted(SEGMENT_ORDER).toList();
+    }
+
+    /** This catalog with more segments. */
+    public Catalog with(Collection<Segment> more) {
+        return and(new Catalog(List.of(), List.copyOf(more)));
     }
 
     /** The files of both catalogs. */
@@ -76,13 +82,26 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
                 .toList();
     }
 
+    /** The full backups from which this target may be restored, oldest first. */
+    public List<Full> startsFor(Target target) {
+        List<Full> starts = new ArrayList<>(fulls);
+        if (target instanceof Target.AtRevision at) {
+            starts.removeIf(full -> full.revision() > at.revision());
+        } else if (target instanceof Target.AtTime at) {
+            // Do not fall back to another line, which may lack revisions that were written before the target time.
+            Optional<OptionalLong> line = startFor(at.time()).map(Full::line);
+            starts.removeIf(full -> full.time().isAfter(at.time()) || !line.equals(Optional.of(full.line())));
+        }
+        return starts;
+    }
+
     /**
      * The full backup from which to restore this time. Among the files that were begun by that time, the latest one
      * selects a line, and the result is the newest full backup of that line up to that time.
      *
-     * <p>The result need not be the newest backup of all, because the {@link LegacyLayout} has several lines.
+     * <p>The result need not be the newest backup of all, because legacy files may belong to several lines.
      */
-    public Optional<Full> startFor(Instant time) {
+    private Optional<Full> startFor(Instant time) {
         Map<OptionalLong, Instant> lastBegun = new HashMap<>();
         for (Segment segment : segments) {
             Instant created = Instant.ofEpochMilli(segment.created());
@@ -112,13 +131,13 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
                 .reduce(Instant.MIN, Catalog::later);
     }
 
-    /** The files whose line matches the predicate. The line is empty for a full backup that no archive continues. */
-    public Catalog lines(Predicate<OptionalLong> wanted) {
+    /** The files of one line. */
+    public Catalog line(long line) {
         return new Catalog(
-                fulls.stream().filter(full -> wanted.test(full.line())).toList(),
-                segments.stream()
-                        .filter(segment -> wanted.test(OptionalLong.of(segment.line())))
-                        .toList());
+                fulls.stream()
+                        .filter(full -> full.line().equals(OptionalLong.of(line)))
+                        .toList(),
+                segments.stream().filter(segment -> segment.line() == line).toList());
     }
 
     /** The files whose timeline matches the predicate. */
@@ -130,6 +149,16 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
                         .toList());
     }
 
+    /** The files of earlier releases, whose names have no timeline. */
+    public Catalog legacy() {
+        return timelines(timeline -> timeline == BackupDirectory.NO_TIMELINE);
+    }
+
+    /** The files whose names have a timeline. Only these can show a gap, or how far an archive reaches. */
+    public Catalog withoutLegacy() {
+        return timelines(timeline -> timeline != BackupDirectory.NO_TIMELINE);
+    }
+
     /** The files whose path matches the predicate. */
     public Catalog among(Predicate<Path> wanted) {
         return new Catalog(
@@ -138,7 +167,7 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
     }
 
     /** The files of these timelines, up to the given end of each. A segment that may cross the end is limited to it. */
-    Catalog upTo(Map<Long, Position> ends) {
+    public Catalog upTo(Map<Long, Position> ends) {
         Catalog named = timelines(ends::containsKey);
         return new Catalog(
                 named.fulls.stream()

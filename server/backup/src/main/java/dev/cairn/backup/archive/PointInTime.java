@@ -23,8 +23,6 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -199,6 +197,7 @@ public final class PointInTime {
      * tried.
      *
      * @param place where the files are, for messages
+     * @param catalog must list every segment between the full backups and the target
      * @param fetcher is asked only for the files that are read
      * @param withoutHash whether to skip the checksum of the full backup
      * @throws ArchiveException when the target cannot be restored. The message says why the first attempt failed.
@@ -213,7 +212,9 @@ public final class PointInTime {
         ArchiveException reason = null;
         List<String> damage = new ArrayList<>();
         List<Full> passed = new ArrayList<>();
-        for (Full full : starts(catalog, target)) {
+        List<Full> starts = new ArrayList<>(catalog.startsFor(target));
+        Collections.reverse(starts);
+        for (Full full : starts) {
             try {
                 Search search = new Search(full, catalog, fetcher, newest, progress);
                 search.find(target);
@@ -279,20 +280,6 @@ public final class PointInTime {
         } catch (IOException e) {
             throw new ArchiveException(full.file() + " is unusable: " + e.getMessage());
         }
-    }
-
-    /** The full backups to try, in this order. */
-    private static List<Full> starts(Catalog catalog, Target target) {
-        List<Full> fulls = new ArrayList<>(catalog.fulls());
-        Collections.reverse(fulls);
-        if (target instanceof Target.AtRevision at) {
-            fulls.removeIf(full -> full.revision() > at.revision());
-        } else if (target instanceof Target.AtTime at) {
-            // Do not fall back to another line, which may lack revisions that were written before the target time.
-            Optional<OptionalLong> line = catalog.startFor(at.time()).map(Full::line);
-            fulls.removeIf(full -> full.time().isAfter(at.time()) || !line.equals(Optional.of(full.line())));
-        }
-        return fulls;
     }
 
     /** Returns the content of the full backup, continued to the target. */

@@ -2,10 +2,6 @@ package dev.cairn.backup.remote;
 
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Branch;
-import dev.cairn.backup.archive.BucketListing;
-import dev.cairn.backup.archive.Inventory;
-import dev.cairn.backup.archive.Outline;
 import dev.cairn.config.BucketUrl;
 import java.io.EOFException;
 import java.io.IOException;
@@ -13,14 +9,12 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,24 +31,18 @@ public final class BackupBucket {
     private final Bucket bucket;
     private final BucketUrl url;
     private final @Nullable Encryption encryption;
-    private final Outline.Limits limits;
 
     /** Receives the objects of a listing. */
     @FunctionalInterface
-    interface Visitor {
+    public interface Visitor {
         /**
          * @param name without the suffix for encryption
-         * @param usable see {@link BucketListing#bytes}
+         * @param usable whether the object is encrypted if there is a key, and unencrypted if there is none
          */
         void visit(String name, boolean usable, long bytes) throws IOException;
     }
 
     public BackupBucket(Bucket bucket, BucketUrl url, @Nullable Encryption encryption) {
-        this(bucket, url, encryption, Outline.Limits.DEFAULT);
-    }
-
-    public BackupBucket(Bucket bucket, BucketUrl url, @Nullable Encryption encryption, Outline.Limits limits) {
-        this.limits = limits;
         this.bucket = bucket;
         this.url = url;
         this.encryption = encryption;
@@ -77,7 +65,7 @@ public final class BackupBucket {
     }
 
     /** The error for objects that are encrypted although no key was given, or unencrypted although one was. */
-    ArchiveException wrongForm(String subject) {
+    public ArchiveException wrongForm(String subject) {
         return new ArchiveException(subject
                 + (encrypts()
                         ? " not encrypted, so the key cannot vouch for the content; omit --backup-key-file to accept that"
@@ -98,12 +86,12 @@ public final class BackupBucket {
     }
 
     /** The same bucket, with the last part of the prefix removed. */
-    BackupBucket parent() {
-        return new BackupBucket(bucket, url.parent(), encryption, limits);
+    public BackupBucket parent() {
+        return new BackupBucket(bucket, url.parent(), encryption);
     }
 
     /** The names of the directories of bootstraps directly below the prefix. */
-    List<String> bootstrapDirectories() throws IOException {
+    public List<String> bootstrapDirectories() throws IOException {
         Set<String> found = new TreeSet<>();
         forEach("", (name, usable, bytes) -> {
             if (name.endsWith("/") && BackupDirectory.isBootstrapDirectory(name.replace("/", ""))) {
@@ -113,34 +101,14 @@ public final class BackupBucket {
         return List.copyOf(found);
     }
 
-    /**
-     * Lists the directories of bootstraps below the prefix whose names match the predicate. Each result has all markers
-     * and links, but only the first page of its full backups and of its segments.
-     */
-    public List<Inventory> siblings(BackupDirectory directory, Predicate<String> names) throws IOException {
-        List<Inventory> found = new ArrayList<>();
-        for (String name : bootstrapDirectories()) {
-            if (names.test(name)) {
-                BackupDirectory sibling = BackupDirectory.named(directory.top(), name);
-                Outline outline = newOutline(sibling, null);
-                readPage(outline, sibling.path(), "");
-                if (readPage(outline, sibling.archive(), "") != null) {
-                    readLevel(outline, sibling.archive(), BackupDirectory.AFTER_SEGMENTS);
-                }
-                found.add(outline.listing().all());
-            }
-        }
-        return found;
-    }
-
     /** Whether any bootstrap below the prefix has an encrypted full backup. */
     public boolean hasEncryptedBackups() throws IOException {
         boolean[] found = {false};
-        for (String bootstrapId : bootstrapDirectories()) {
+        for (String directory : bootstrapDirectories()) {
             String after = "";
             while (after != null && !found[0]) {
                 after = page(
-                        bootstrapId + '/',
+                        directory + '/',
                         after,
                         (name, usable, bytes) -> found[0] |= name.endsWith(".db") && usable == encrypts());
             }
@@ -148,44 +116,16 @@ public final class BackupBucket {
         return found[0];
     }
 
-    /** Reads all names in the directory of a bootstrap. The result has every full backup, but may omit segments. */
-    BucketListing list(BackupDirectory directory) throws IOException {
-        Outline outline = new Outline(directory, new Outline.Limits(Integer.MAX_VALUE, limits.segments()), true, null);
-        readLevel(outline, directory.path(), "");
-        readLevel(outline, directory.archive(), "");
-        return outline.listing();
-    }
-
-    Outline newOutline(BackupDirectory directory, @Nullable Branch own) {
-        return new Outline(directory, limits, true, own);
-    }
-
-    /** Adds the names after this one to the outline, except for those that it lets a listing skip. */
-    void readLevel(Outline outline, Path level, String after) throws IOException {
-        String next = after;
-        while (next != null) {
-            next = readPage(outline, level, next);
-        }
-    }
-
-    /** Adds one page to the outline. Returns the name after which the next page begins; null at the end. */
-    @Nullable
-    String readPage(Outline outline, Path level, String after) throws IOException {
-        return page(
-                outline.directory().relative(level) + '/',
-                outline.resumeAfter(level, after),
-                (name, usable, bytes) -> outline.add(level, name, usable, bytes));
-    }
-
     /** Visits all names of a level below the prefix, in their order. */
-    void forEach(String level, Visitor visitor) throws IOException {
+    public void forEach(String level, Visitor visitor) throws IOException {
         String next = "";
         while (next != null) {
             next = page(level, next, visitor);
         }
     }
 
-    private @Nullable String page(String level, String after, Visitor visitor) throws IOException {
+    /** Visits one page of names. Returns the name after which the next page begins; null at the end. */
+    public @Nullable String page(String level, String after, Visitor visitor) throws IOException {
         Bucket.Page page = bucket.list(url.key(level), after);
         for (Map.Entry<String, Long> object : page.sizes().entrySet()) {
             String name = object.getKey();
@@ -238,7 +178,7 @@ public final class BackupBucket {
      * @param name below the prefix, without the suffix for encryption
      * @param written is told the size of each block that was written
      */
-    void download(String name, Path file, LongConsumer written) throws IOException {
+    public void download(String name, Path file, LongConsumer written) throws IOException {
         String key = key(name, encrypts());
         try (InputStream stored = bucket.get(key);
                 OutputStream out = Files.newOutputStream(file)) {
@@ -264,9 +204,9 @@ public final class BackupBucket {
     /**
      * Removes the object of a file.
      *
-     * @param usable true for an object in {@link BucketListing#bytes}, false for one in {@link BucketListing#other}
+     * @param usable selects the encrypted or the unencrypted object, as in {@link Visitor#visit}
      */
-    void delete(BackupDirectory directory, Path file, boolean usable) throws IOException {
+    public void delete(BackupDirectory directory, Path file, boolean usable) throws IOException {
         bucket.delete(key(directory.relative(file), usable == encrypts()));
     }
 

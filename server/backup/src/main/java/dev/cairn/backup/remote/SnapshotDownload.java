@@ -25,8 +25,8 @@ public final class SnapshotDownload {
         String name = url.name().substring(0, url.name().lastIndexOf(".db")) + ".db";
         Path file = scratch.resolve("snapshot.db");
         // The authenticated name of an object includes the directory of its bootstrap.
-        String bootstrapId = url.parent().name();
-        bucket.parent().parent().download(bootstrapId.isEmpty() ? name : bootstrapId + '/' + name, file, bytes -> {});
+        String directory = url.parent().name();
+        bucket.parent().parent().download(directory.isEmpty() ? name : directory + '/' + name, file, bytes -> {});
         return file;
     }
 

@@ -1,9 +1,8 @@
 /**
- * Backups in a bucket: the names of the objects, their encryption, and the downloads of a restore.
+ * Access to a bucket: the names of the objects, their encryption, and their upload and download.
  *
- * <p>Read {@link dev.cairn.backup.remote.BackupBucket} first, then {@link dev.cairn.backup.remote.BackupSource} and
- * {@link dev.cairn.backup.remote.BranchChoice}, which a restore uses for directories too.
- * {@code dev.cairn.backup.schedule} decides what is uploaded and removed.
+ * <p>Read {@link dev.cairn.backup.remote.BackupBucket} first. {@code dev.cairn.backup.destination} tells which objects
+ * exist, and {@code dev.cairn.backup.schedule} decides when to upload.
  *
  * <p>{@link dev.cairn.backup.remote.Bucket} and {@link dev.cairn.backup.remote.Encryption} are ports. Their libraries
  * are in a module of their own, which is found as a service and is missing in the embedded server

@@ -1,6 +1,10 @@
 package dev.cairn.backup.schedule;
 
-import dev.cairn.backup.archive.Outline;
+import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.archive.SegmentEnds;
+import dev.cairn.backup.destination.DestinationHost;
+import dev.cairn.backup.destination.DirectoryIndex;
+import dev.cairn.backup.destination.ListingLimits;
 import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.ReadGate;
@@ -12,6 +16,7 @@ import java.time.Clock;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +37,15 @@ public record BackupHost(
         LongSupplier bootstrapId,
         long directoryId,
         @Nullable BackupLink link,
-        BackupRoom room,
-        Outline.Limits limits,
+        FreeSpace freeSpace,
+        ListingLimits limits,
         Function<String, ExecutorService> newThread,
         Clock clock,
-        NanoClock nanos) {}
+        NanoClock nanos) {
+    /** Creates the index of the backup directory, which all threads of the member share. */
+    DirectoryIndex newIndex(Supplier<BackupDirectory> directories) {
+        return new DirectoryIndex(
+                directories,
+                new DestinationHost(timelines::edgesTo, store::currentRevision, new SegmentEnds(), limits, nanos));
+    }
+}

@@ -59,10 +59,10 @@ final class BackupSchedule {
         if (Duration.ofNanos(nowNanos - appearedNanos).compareTo(interval) >= 0) {
             return true;
         }
-        Instant believed = now.plus(interval);
+        Instant latestPlausible = now.plus(interval);
         return present.stream()
                 .map(Full::time)
-                .filter(time -> !time.isAfter(believed))
+                .filter(time -> !time.isAfter(latestPlausible))
                 .max(Instant::compareTo)
                 .map(last -> !now.isBefore(last.plus(interval)))
                 .orElse(true);

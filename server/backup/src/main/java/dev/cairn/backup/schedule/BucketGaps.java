@@ -3,7 +3,6 @@ package dev.cairn.backup.schedule;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Gap;
-import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.archive.SegmentEnds;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,20 +21,22 @@ import org.slf4j.LoggerFactory;
 final class BucketGaps {
     private static final Logger LOG = LoggerFactory.getLogger(BucketGaps.class);
 
-    /** A gap that ended this long before the previous look is old news. It would be raised again by each new writer. */
-    private static final Duration NEWS = Duration.ofDays(1);
+    /**
+     * A gap that ended this long before the previous check is not reported, or each new writer would report it again.
+     */
+    private static final Duration RECENT = Duration.ofDays(1);
 
     private final BackupHost host;
     private final String place;
     private final GapNotice notice;
     private volatile List<Gap> lost = List.of();
-    private volatile Instant lastLook;
+    private volatile Instant lastCheck;
 
     BucketGaps(BackupHost host, String place) {
         this.host = host;
         this.place = place;
         this.notice = new GapNotice(host.nanos());
-        this.lastLook = host.clock().instant();
+        this.lastCheck = host.clock().instant();
     }
 
     /**
@@ -46,7 +47,7 @@ final class BucketGaps {
      * @param settled false while the previous writer may still upload its last segments
      */
     Optional<Gap> update(Catalog files, SegmentEnds ends, long sealed, boolean settled) throws IOException {
-        Catalog named = LegacyLayout.otherFiles(files);
+        Catalog named = files.withoutLegacy();
         if (sealed == 0 || named.fulls().isEmpty() || named.segments().isEmpty()) {
             return Optional.empty();
         }
@@ -73,7 +74,7 @@ final class BucketGaps {
     private void report(List<Gap> gaps) {
         Set<Long> known = lost.stream().map(Gap::last).collect(Collectors.toSet());
         List<Gap> recent = gaps.stream()
-                .filter(gap -> gap.time().isAfter(lastLook.minus(NEWS)))
+                .filter(gap -> gap.time().isAfter(lastCheck.minus(RECENT)))
                 .toList();
         if (gaps.isEmpty() || gaps.get(gaps.size() - 1).last() < known.stream().reduce(0L, Math::max)) {
             // The newest gap has been closed by a former writer, or has expired.
@@ -91,13 +92,13 @@ final class BucketGaps {
             }
         }
         lost = gaps;
-        lastLook = host.clock().instant();
+        lastCheck = host.clock().instant();
     }
 
     /** Called while another member writes. */
     void reset() {
         lost = List.of();
-        lastLook = host.clock().instant();
+        lastCheck = host.clock().instant();
         notice.clear();
     }
 

@@ -1,32 +1,29 @@
 package dev.cairn.backup.schedule;
 
-import dev.cairn.backup.archive.Marker;
-import dev.cairn.backup.archive.SegmentEnds;
-import dev.cairn.backup.remote.BackupBucket;
+import dev.cairn.backup.destination.Deletion;
+import dev.cairn.backup.destination.Destination;
+import dev.cairn.backup.destination.Retention;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.telemetry.metrics.UploadMetrics;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes expired objects from the bucket. A failure is reported, but delays no upload and moves no role: a bucket may
- * forbid deletions on purpose. Confined to the thread that uploads full backups; any thread calls {@link #failure}.
+ * Removes expired objects from the bucket. A failure is reported, but neither delays uploads nor changes the writer,
+ * because a bucket may forbid deletions on purpose. Confined to the thread that uploads full backups; any thread calls
+ * {@link #failure}.
  */
 final class BucketRetention {
     private static final Logger LOG = LoggerFactory.getLogger(BucketRetention.class);
 
-    private final BackupBucket bucket;
-    private final BackupHost host;
+    private final String url;
     private final WriterRole role;
     private final UploadMetrics metrics;
     private volatile String failure = "";
 
-    BucketRetention(BackupBucket bucket, BackupHost host, WriterRole role, UploadMetrics metrics) {
-        this.bucket = bucket;
-        this.host = host;
+    BucketRetention(String url, WriterRole role, UploadMetrics metrics) {
+        this.url = url;
         this.role = role;
         this.metrics = metrics;
     }
@@ -37,57 +34,32 @@ final class BucketRetention {
     }
 
     /** Removes what has expired among the listed objects, and stops at the first failure. */
-    void apply(Sides sides, Retention retention, SegmentEnds ends) {
-        // Remove nothing unless the newest full backup can be restored with this member's key, or without a key if the
-        // member has none.
-        if (retention.count() == 0
-                || sides.index().isScanning()
-                || !sides.stored()
-                        .own()
-                        .files()
-                        .newestFull()
-                        .equals(sides.usable().newestFull())) {
+    void apply(Destination stored, Retention retention) {
+        // A bucket that keeps all backups may forbid deletions, so it keeps its markers too.
+        if (retention.count() == 0) {
             return;
         }
         try {
-            remove(
-                    sides,
-                    retention.unneeded(sides.stored().ancestors(host.store().currentRevision(), ends), false));
-            for (Marker.Edge edge : sides.stored().spentEdges(host.timelines())) {
-                bucket.unmark(sides.directory(), edge.name());
+            Deletion deletion = stored.beginDeletion(retention).orElse(null);
+            if (deletion != null) {
+                deletion.deleteExpired();
+                deletion.deleteUnusedMarkers();
             }
-            failure = "";
+            // No deletion is attempted during a fork, which has its own alert.
+            if (deletion != null || stored.fork().isPresent()) {
+                failure = "";
+            }
         } catch (IOException e) {
             metrics.failures.increment();
             String reason = GoErrors.text(e) + "; if the bucket must keep all objects, set --backup-upload-retention=0";
             if (!reason.equals(failure)) {
                 LOG.atWarn()
                         .setMessage("failed to remove old backups from bucket")
-                        .addKeyValue("url", bucket.url())
+                        .addKeyValue("url", url)
                         .addKeyValue("error", reason)
                         .log();
             }
             failure = reason;
-        }
-    }
-
-    private void remove(Sides sides, List<Path> old) throws IOException {
-        int removed = 0;
-        while (removed < old.size() && role.writing() != null) {
-            Path file = old.get(removed++);
-            if (sides.listing().other().contains(file)) {
-                sides.index().delete(file, false);
-            }
-            if (sides.listing().bytes().containsKey(file)) {
-                sides.index().delete(file, true);
-            }
-        }
-        if (removed > 0) {
-            LOG.atInfo()
-                    .setMessage("removed old backups from bucket")
-                    .addKeyValue("objects", removed)
-                    .addKeyValue("url", bucket.url())
-                    .log();
         }
     }
 }

@@ -24,31 +24,38 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
     private final Path top;
     private final long cluster;
     private final LongSupplier bootstrapId;
-    private final long standIn;
+    private final long fallbackId;
 
     /**
      * The links to write into the directory. The set stays small, because a bootstrap ID changes only to a lower one.
      */
     private final Set<BackupLink> links = ConcurrentHashMap.newKeySet();
 
-    private long followedNanos;
+    /** When this member was last seen not to be the writer. */
+    private long notWritingNanos;
+
     private volatile long id;
 
     /**
      * @param bootstrapId returns the bootstrap ID of the cluster; 0 for none
-     * @param standIn the ID that names the directory if there is no bootstrap ID
+     * @param fallbackId the ID that names the directory if there is no bootstrap ID
      * @param link the link that is stored in the member's data directory; null if there is none
      */
     DirectoryChoice(
-            Path top, long cluster, LongSupplier bootstrapId, long standIn, @Nullable BackupLink link, long nowNanos) {
+            Path top,
+            long cluster,
+            LongSupplier bootstrapId,
+            long fallbackId,
+            @Nullable BackupLink link,
+            long nowNanos) {
         if (link != null) {
             links.add(link);
         }
         this.top = top;
         this.cluster = cluster;
         this.bootstrapId = bootstrapId;
-        this.standIn = standIn;
-        this.followedNanos = nowNanos;
+        this.fallbackId = fallbackId;
+        this.notWritingNanos = nowNanos;
     }
 
     /**
@@ -57,16 +64,16 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
      * @param hasEtcdPeer whether a member runs etcd, so that waiting for a bootstrap ID is of no use
      */
     boolean update(boolean writes, boolean hasEtcdPeer, long nowNanos) {
-        long bootstrapped = bootstrapId.getAsLong();
-        if (bootstrapped != 0) {
-            if (id != 0 && id != bootstrapped) {
+        long current = bootstrapId.getAsLong();
+        if (current != 0) {
+            if (id != 0 && id != current) {
                 links.add(linkTo(id));
             }
-            id = bootstrapped;
+            id = current;
         } else if (!writes) {
-            followedNanos = nowNanos;
-        } else if (hasEtcdPeer || nowNanos - followedNanos >= WAIT_NANOS) {
-            id = standIn;
+            notWritingNanos = nowNanos;
+        } else if (hasEtcdPeer || nowNanos - notWritingNanos >= WAIT_NANOS) {
+            id = fallbackId;
         }
         return isChosen();
     }
@@ -83,9 +90,10 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
         BackupDirectory directory = get();
         // Link to the directory that was used before there was a bootstrap ID. Only files of earlier releases need this
         // link; the timelines connect all other files.
-        if (id != standIn
-                && Files.isDirectory(BackupDirectory.of(top, cluster, standIn).path())) {
-            links.add(linkTo(standIn));
+        if (id != fallbackId
+                && Files.isDirectory(
+                        BackupDirectory.of(top, cluster, fallbackId).path())) {
+            links.add(linkTo(fallbackId));
         }
         for (BackupLink link : links) {
             if (!Files.exists(directory.file(link))) {

@@ -62,8 +62,8 @@ final class FullBackup {
     /** Writes and verifies a backup, and removes it again. It fails for the same reasons as the writer's work would. */
     static void probe(BackupHost host, BackupDirectory directory, RateLimit rate) throws IOException {
         directory.prepare();
-        // On a shared volume, an attempt that cannot fit would take the last room from the member that writes.
-        host.room().require(directory.path(), host.store().sizeInUse());
+        // On a shared volume, an attempt that cannot fit would take the last space from the member that writes.
+        host.freeSpace().require(directory.path(), host.store().sizeInUse());
         Path part = directory.part(host.identity().memberId());
         Files.delete(Files.write(directory.archive().resolve(String.valueOf(part.getFileName())), new byte[1]));
         try {
@@ -112,8 +112,8 @@ final class FullBackup {
         public void written(long bytes, long allBytes) {
             rate.took(bytes - before);
             try {
-                // Require room for the next piece, which is at most as long as this one.
-                host.room().require(directory.path(), Math.min(bytes - before, allBytes - bytes));
+                // Require space for the next piece, which is at most as long as this one.
+                host.freeSpace().require(directory.path(), Math.min(bytes - before, allBytes - bytes));
             } catch (FileSystemException e) {
                 throw new UncheckedIOException(e);
             }

@@ -1,6 +1,8 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.Gap;
+import dev.cairn.backup.destination.Destination;
+import dev.cairn.backup.destination.DirectoryIndex;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import java.io.IOException;
@@ -22,13 +24,13 @@ final class GapFiller {
     private static final Logger LOG = LoggerFactory.getLogger(GapFiller.class);
 
     private final BackupHost host;
-    private final LocalBackups local;
+    private final DirectoryIndex local;
     private final BackupMetrics metrics;
     private final AtomicLong finished = new AtomicLong();
     private volatile @Nullable Gap requested;
     private volatile @Nullable Recorder recorder;
 
-    GapFiller(BackupHost host, LocalBackups local, BackupMetrics metrics) {
+    GapFiller(BackupHost host, DirectoryIndex local, BackupMetrics metrics) {
         this.host = host;
         this.local = local;
         this.metrics = metrics;
@@ -86,10 +88,10 @@ final class GapFiller {
         if (gap.after() >= Math.min(gap.last(), host.timelines().end(timeline).revision())) {
             return null;
         }
-        BackupBranches survey = local.enter(timeline);
+        Destination destination = local.prepare(timeline.id());
         RevisionTail tail = host.store().tail(gap.after());
         if (tail != null) {
-            recorder = new Recorder(host, local, survey, timeline, tail, gap, metrics);
+            recorder = new Recorder(host, local, destination, timeline, tail, gap, metrics);
             LOG.atInfo()
                     .setMessage("archiving revisions that the backups lack")
                     .addKeyValue("first-revision", gap.after() + 1)
@@ -99,7 +101,7 @@ final class GapFiller {
         return recorder;
     }
 
-    /** Drops the request, and lets compactions go on. */
+    /** Drops the request, and lets compactions continue. */
     void cancel() {
         Recorder open = recorder;
         if (open != null) {

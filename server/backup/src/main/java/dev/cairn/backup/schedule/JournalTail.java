@@ -24,8 +24,8 @@ final class JournalTail {
     }
 
     /**
-     * Whether the last result covers entries that are not archived. That is worth a group even if they changed nothing,
-     * because after a restart the journal no longer knows that.
+     * Whether the last result covers entries that are not archived. A group must record them even if they changed
+     * nothing, because after a restart the journal no longer knows that they did not.
      */
     boolean hasAdvanced() {
         return returnedIndex > releasedIndex;

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
  * How well this member can write backups, as it tells its peers. One thread calls {@link #update}; any thread reads.
  * Reads no clock.
  *
- * <p>A member that has lost the role to a failure keeps retrying what has failed, and its level stays low until that works. So if all
- * members fail alike, each becomes the writer at most once, and the role then stays with the leader.
+ * <p>A member that has lost the role to a failure keeps retrying what has failed, and its level stays low until that
+ * works. So if all members fail alike, each becomes the writer at most once, and the role then stays with the leader.
  */
 final class Readiness {
     /** The level without a fault. The lowest level is 1. */

@@ -9,6 +9,8 @@ import dev.cairn.backup.archive.Group;
 import dev.cairn.backup.archive.Position;
 import dev.cairn.backup.archive.SegmentHeader;
 import dev.cairn.backup.archive.SegmentWriter;
+import dev.cairn.backup.destination.Destination;
+import dev.cairn.backup.destination.DirectoryIndex;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.format.KeyValueFields;
 import dev.cairn.mvcc.snapshot.RevisionTail;
@@ -72,7 +74,7 @@ final class Recorder {
     final BackupDirectory directory;
     final Timeline timeline;
     private final BackupHost host;
-    private final LocalBackups local;
+    private final DirectoryIndex local;
     private final RevisionTail tail;
     private final JournalTail journal;
     private final @Nullable Gap gap;
@@ -101,21 +103,21 @@ final class Recorder {
     private volatile boolean rollWanted;
 
     /**
-     * @param survey the directory, with the markers of the timeline in place
+     * @param destination the directory, with the markers of the timeline in place
      * @param tail is closed with the recorder
      * @param gap the revisions to record; null for all until the timeline ends
      */
     Recorder(
             BackupHost host,
-            LocalBackups local,
-            BackupBranches survey,
+            DirectoryIndex local,
+            Destination destination,
             Timeline timeline,
             RevisionTail tail,
             @Nullable Gap gap,
             BackupMetrics metrics) {
         this.host = host;
         this.local = local;
-        this.directory = survey.found().directory();
+        this.directory = destination.directory();
         this.timeline = timeline;
         this.tail = tail;
         this.journal = new JournalTail(host.store().journal());
@@ -123,7 +125,7 @@ final class Recorder {
         this.metrics = metrics;
         sealedRevision = tail.released();
         quietSinceNanos = host.nanos().nanos() - QUIET_NANOS;
-        lastCreated = survey.current().segments().stream()
+        lastCreated = destination.files().withoutLegacy().segments().stream()
                 .filter(own -> own.member() == host.identity().memberId() && own.after() == tail.released())
                 .mapToLong(Segment::created)
                 .max()
@@ -154,7 +156,7 @@ final class Recorder {
     /**
      * Archives the new revisions durably.
      *
-     * @param wanted is asked before each piece whether to go on
+     * @param wanted is asked before each piece whether to continue
      */
     Outcome record(BooleanSupplier wanted) throws IOException {
         try {
@@ -280,7 +282,7 @@ final class Recorder {
     private void append(Group group) throws IOException {
         long bytes =
                 group.rows().stream().mapToLong(row -> row.keyValue().size()).sum();
-        host.room().require(directory.archive(), bytes);
+        host.freeSpace().require(directory.archive(), bytes);
         SegmentWriter open = segment == null ? openSegment() : segment;
         long before = open.bytes();
         open.append(group);
@@ -334,7 +336,8 @@ final class Recorder {
             if (open != null) {
                 open.close();
                 if (!segmentSynced) {
-                    local.delete(open.file());
+                    Files.deleteIfExists(open.file());
+                    local.forgetListing();
                 }
             }
         } catch (IOException e) {
@@ -346,7 +349,7 @@ final class Recorder {
         openFile = null;
     }
 
-    /** Lets compactions go on. */
+    /** Lets compactions continue. */
     void close() {
         tail.close();
         closeSegment();

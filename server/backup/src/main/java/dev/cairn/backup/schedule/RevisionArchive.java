@@ -5,6 +5,8 @@ import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.Catalog;
 import dev.cairn.backup.archive.Gap;
 import dev.cairn.backup.archive.Position;
+import dev.cairn.backup.destination.Destination;
+import dev.cairn.backup.destination.DirectoryIndex;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.mvcc.store.SharedStore;
@@ -72,13 +74,13 @@ final class RevisionArchive {
 
     private final BackupHost host;
     private final SharedStore store;
-    private final LocalBackups local;
+    private final DirectoryIndex local;
     private final Supplier<@Nullable Timeline> writing;
     private final LongSupplier recentRevision;
     private final BackupMetrics metrics;
     private final GapFiller filler;
     private final GapNotice gap;
-    private final AtomicLong beginnings = new AtomicLong();
+    private final AtomicLong starts = new AtomicLong();
     private volatile State state = new Closed();
 
     /**
@@ -87,7 +89,7 @@ final class RevisionArchive {
      */
     RevisionArchive(
             BackupHost host,
-            LocalBackups local,
+            DirectoryIndex local,
             Supplier<@Nullable Timeline> writing,
             LongSupplier recentRevision,
             BackupMetrics metrics) {
@@ -103,15 +105,18 @@ final class RevisionArchive {
         store.journal().enable();
     }
 
-    /** The revision after which the open or the next segment begins; 0 while the archive is closed. Any thread. */
+    /**
+     * The revision after which the open or the next segment begins, so that the earlier segments are closed
+     * (<i>sealed</i>); 0 while the archive is closed. Any thread.
+     */
     long sealedRevision() {
         Recorder recorder = state.recorder();
         return recorder == null ? 0 : recorder.sealedRevision();
     }
 
     /** How often the archive has begun, each time possibly after a gap. Any thread. */
-    long beginnings() {
-        return beginnings.get();
+    long starts() {
+        return starts.get();
     }
 
     /** The revisions that were given up within the last hour; empty if there are none. Any thread. */
@@ -241,8 +246,9 @@ final class RevisionArchive {
         if (state.recorder() != null) {
             return;
         }
-        BackupBranches survey = local.enter(wanted);
-        long end = endOf(survey.current());
+        Destination destination = local.prepare(wanted.id());
+        Catalog files = destination.files().withoutLegacy();
+        long end = endOf(files);
         // The directory can be ahead of the store, if this member is a follower that lags behind the previous writer.
         RevisionTail found = end < 0 ? null : store.tail(Math.min(end, store.currentRevision()));
         boolean continued = found != null;
@@ -256,10 +262,10 @@ final class RevisionArchive {
             return;
         }
         if (!continued && end >= 0) {
-            recordGap(new Gap(end, found.released(), host.clock().instant()), survey.current(), wanted);
+            recordGap(new Gap(end, found.released(), host.clock().instant()), files, wanted);
         }
-        enter(new Following(new Recorder(host, local, survey, wanted, found, null, metrics)));
-        beginnings.incrementAndGet();
+        enter(new Following(new Recorder(host, local, destination, wanted, found, null, metrics)));
+        starts.incrementAndGet();
         LOG.atInfo()
                 .setMessage(continued ? "resumed archiving revisions" : "started new archive; taking full backup")
                 .addKeyValue("after-revision", found.released())
@@ -288,7 +294,7 @@ final class RevisionArchive {
     }
 
     private long endOf(Timeline timeline) throws IOException {
-        return endOf(local.survey(local.directory(), timeline.id()).current());
+        return endOf(local.list(local.directory(), timeline.id()).files().withoutLegacy());
     }
 
     /** The last revision that these files have archived; -1 if there is no segment. */

@@ -1,7 +1,7 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.Gap;
-import dev.cairn.backup.archive.LegacyLayout;
+import dev.cairn.backup.destination.DirectoryIndex;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.ServerConfig;
@@ -105,10 +105,10 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 .addKeyValue("rate-limit", settings.bytesPerSecond())
                 .addKeyValue("archive", settings.archive())
                 .log();
-        LocalBackups local = new LocalBackups(directories, host);
+        DirectoryIndex local = host.newIndex(directories);
         archive = settings.archive() ? new RevisionArchive(host, local, role::writing, recent::get, metrics) : null;
         uploads = bucket == null ? null : new ScheduledUploads(settings, bucket, host, local, role, archive, metrics);
-        fulls = new FullBackups(settings, host, local, archive, uploads == null ? null : uploads.uploads(), metrics);
+        fulls = new FullBackups(settings, host, local, archive, uploads == null ? null : uploads.fulls(), metrics);
         fullWorker = new Worker(host.newThread().apply("etcd-fullbackup"), host.nanos());
         archiveWorker = new Worker(host.newThread().apply("etcd-archive"), host.nanos());
         metrics.intervalSeconds.set(settings.interval().toSeconds());
@@ -141,7 +141,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
      *     backups are then in the directory that is named by the cluster ID alone.
      */
     public static @Nullable BackupLink openLink(Path log, long cluster, boolean upgraded) {
-        BackupLink link = upgraded ? BackupLink.continues(LegacyLayout.directoryOf(cluster)) : null;
+        BackupLink link = upgraded ? BackupLink.continues(BackupLink.directoryOf(cluster)) : null;
         try {
             BackupLink stored = BackupLink.load(log);
             if (stored != null) {
@@ -151,7 +151,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 link.store(log);
             }
         } catch (IOException e) {
-            // The start goes on. Without the link, a restore may have to ask which directory to use.
+            // The member starts anyway. Without the link, a restore may have to ask which directory to use.
             LOG.atWarn()
                     .setMessage("failed to record which backups this cluster continues")
                     .addKeyValue("error", GoErrors.text(e))
@@ -243,7 +243,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     }
 
     private boolean lacksKey() {
-        return uploads != null && uploads.uploads().key().isMissing();
+        return uploads != null && uploads.key().isMissing();
     }
 
     /** With a bucket, a gap in one member's directory is no loss as long as the bucket has the revisions. */
@@ -251,7 +251,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         if (archive == null) {
             return "";
         }
-        return uploads == null ? archive.recentGap() : uploads.uploads().gaps().recent();
+        return uploads == null ? archive.recentGap() : uploads.recentGap();
     }
 
     private String directoryFailure() {
@@ -268,7 +268,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     }
 
     private String fork() {
-        String ofBucket = uploads == null ? "" : uploads.uploads().fork();
+        String ofBucket = uploads == null ? "" : uploads.fork();
         return ofBucket.isEmpty() ? fulls.fork() : ofBucket;
     }
 
@@ -296,8 +296,8 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                     .setUploadFailing(uploaded.failing.value() > 0)
                     .setUploadWindowSeconds((long) uploaded.windowSeconds.value())
                     .setFailing(status.getFailing() || uploaded.failing.value() > 0)
-                    .setEncrypts(uploads.uploads().key().encrypts())
-                    .setKeyId(uploads.uploads().key().id())
+                    .setEncrypts(uploads.key().encrypts())
+                    .setKeyId(uploads.key().id())
                     .setKeyMissing(lacksKey());
         }
         if (request.hasBackupHistory()) {

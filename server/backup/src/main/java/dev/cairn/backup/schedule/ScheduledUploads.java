@@ -1,6 +1,7 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.Gap;
+import dev.cairn.backup.destination.DirectoryIndex;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.UploadSettings;
@@ -23,9 +24,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Runs {@link Uploads} on two threads, and retries after failures. The housekeeping thread calls {@link #tick} once a
- * second, and never waits for an upload. {@link #finish} waits only a few seconds. It is safe to leave an upload
- * unfinished: the threads are daemons that only read the backup directory, and the next start uploads what is missing.
+ * Runs {@link FullUploads} and {@link SegmentUploads} on a thread each, and retries after failures. The housekeeping
+ * thread calls {@link #tick} once a second, and never waits for an upload. {@link #finish} waits only a few seconds. It
+ * is safe to leave an upload unfinished: the threads are daemons that only read the backup directory, and the next
+ * start uploads what is missing.
  */
 final class ScheduledUploads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledUploads.class);
@@ -37,7 +39,9 @@ final class ScheduledUploads implements AutoCloseable {
     private final NanoClock nanos;
     private final BackupMetrics backupMetrics;
     private final UploadMetrics metrics;
-    private final Uploads uploads;
+    private final Uploader uploader;
+    private final FullUploads fulls;
+    private final SegmentUploads segments;
     private final Worker fullWorker;
     private final Worker segmentWorker;
     private final UploadSchedule fullSchedule = new UploadSchedule();
@@ -61,7 +65,7 @@ final class ScheduledUploads implements AutoCloseable {
             BackupSettings backups,
             BackupBucket bucket,
             BackupHost host,
-            LocalBackups local,
+            DirectoryIndex local,
             WriterRole role,
             @Nullable RevisionArchive archive,
             BackupMetrics backupMetrics) {
@@ -72,15 +76,17 @@ final class ScheduledUploads implements AutoCloseable {
         this.nanos = host.nanos();
         this.backupMetrics = backupMetrics;
         this.metrics = backupMetrics.uploads();
-        this.uploads = new Uploads(backups, bucket, host, local, role, archive, metrics);
+        this.uploader = new Uploader(bucket, host, local, role, metrics);
+        this.segments = new SegmentUploads(uploader, archive);
+        this.fulls = new FullUploads(backups, uploader, segments, archive);
         this.fullWorker = new Worker(host.newThread().apply("etcd-upload"), nanos);
         this.segmentWorker = new Worker(host.newThread().apply("etcd-upload-log"), nanos);
         this.rollNanos = nanos.nanos();
-        metrics.ageSeconds.setSupplier(uploads::ageSeconds);
-        metrics.revision.setSupplier(uploads::revision);
+        metrics.ageSeconds.setSupplier(() -> uploader.tracksBucket() ? uploader.restorable.ageSeconds() : 0);
+        metrics.revision.setSupplier(uploader.restorable::revision);
         metrics.windowSeconds.set((backups.archive() ? settings.interval() : backups.interval()).toSeconds());
-        metrics.missingRevisions.setSupplier(uploads.gaps()::missingRevisions);
-        metrics.failing.setSupplier(() -> !failure().isEmpty() || uploads.key().isMissing() ? 1 : 0);
+        metrics.missingRevisions.setSupplier(segments.gaps()::missingRevisions);
+        metrics.failing.setSupplier(() -> !failure().isEmpty() || uploader.key.isMissing() ? 1 : 0);
         LOG.atInfo()
                 .setMessage("enabled uploads of backups")
                 .addKeyValue("url", settings.url())
@@ -90,8 +96,22 @@ final class ScheduledUploads implements AutoCloseable {
                 .log();
     }
 
-    Uploads uploads() {
-        return uploads;
+    FullUploads fulls() {
+        return fulls;
+    }
+
+    UploadKey key() {
+        return uploader.key;
+    }
+
+    /** Empty unless the bucket also has the backups of another cluster. Any thread. */
+    String fork() {
+        return fulls.fork().text();
+    }
+
+    /** Describes a gap in the bucket that was found within the last hour; empty if there is none. Any thread. */
+    String recentGap() {
+        return segments.gaps().recent();
     }
 
     /** Whether the last attempt to upload has failed. Any thread. */
@@ -105,7 +125,7 @@ final class ScheduledUploads implements AutoCloseable {
                         fullSchedule.failure(),
                         segmentSchedule.failure(),
                         scanSchedule.failure(),
-                        uploads.retentionFailure())
+                        fulls.retentionFailure())
                 .filter(reason -> !reason.isEmpty())
                 .findFirst()
                 .orElse("");
@@ -118,8 +138,11 @@ final class ScheduledUploads implements AutoCloseable {
                 archive.rollSegment();
             }
         }
-        if (!uploads.isWatching()) {
-            uploads.reset();
+        if (!uploader.tracksBucket()) {
+            // The uploads of another member would make this knowledge stale.
+            uploader.restorable.restart();
+            fulls.fork().clear();
+            segments.gaps().reset();
         }
         fullWorker.offer(this::checkFulls);
         segmentWorker.offer(this::checkSegments);
@@ -127,20 +150,20 @@ final class ScheduledUploads implements AutoCloseable {
 
     private void checkFulls() {
         attempt(scanSchedule, nanos.nanos(), () -> {
-            if (uploads.continueScan()) {
+            if (fulls.continueScan()) {
                 bucketChanges++;
             }
         });
-        if (!uploads.isWatching()) {
+        if (!uploader.tracksBucket()) {
             // If the bucket fails for all members, each finds that out here, and none takes over in vain.
             boolean suspect = cannotUpload() || role.peerUploadFails();
             attempt(fullSchedule, suspect, () -> {
                 if (suspect) {
-                    uploads.probe();
+                    fulls.probe();
                 }
                 if (fullSchedule.isFailing()) {
                     // Perhaps only large objects fail.
-                    uploads.copyMissingFull(rate(backups.bytesPerSecond()));
+                    fulls.copyMissing(rate(backups.bytesPerSecond()));
                 }
             });
             return;
@@ -149,7 +172,7 @@ final class ScheduledUploads implements AutoCloseable {
         // is checked that often for objects that someone else has removed.
         Object state = Arrays.asList(role.writing(), backupMetrics.taken.value(), bucketChanges, rollNanos);
         attempt(fullSchedule, state, () -> {
-            if (uploads.copyFulls(rate(backups.bytesPerSecond()))) {
+            if (fulls.copyOrExpire(rate(backups.bytesPerSecond()))) {
                 bucketChanges++;
             }
         });
@@ -162,11 +185,11 @@ final class ScheduledUploads implements AutoCloseable {
                 role.writing(),
                 archive == null ? null : archive.openFile(),
                 archive == null ? 0 : archive.filler().finished(),
-                uploads.isHandingOver(),
+                uploader.isHandingOver(),
                 bucketChanges,
-                uploads.revision() == 0,
-                uploads.holdsBack() ? rollNanos : 0);
-        attempt(segmentSchedule, state, () -> uploads.copySegments(rate(0)));
+                uploader.restorable.revision() == 0,
+                segments.blockingGap() == null ? 0 : rollNanos);
+        attempt(segmentSchedule, state, () -> segments.copy(rate(0)));
     }
 
     private RateLimit rate(long bytesPerSecond) {
@@ -210,20 +233,20 @@ final class ScheduledUploads implements AutoCloseable {
      * @param filling null if the member has a successor
      */
     void finish(long seconds, long revision, @Nullable Filling filling) throws InterruptedException {
-        AtomicLong reached = new AtomicLong(uploads.revision());
+        AtomicLong reached = new AtomicLong(uploader.restorable.revision());
         Future<?> last = segmentWorker.thread.submit(() -> {
             // Upload the segments first. A full backup may not finish in time, and is not needed if the segments
             // continue an older one.
-            reached.set(uploads.copySegments(rate(0)));
+            reached.set(segments.copy(rate(0)));
             long before = 0;
             while (filling != null && before < reached.get() && reached.get() < revision) {
                 before = reached.get();
-                filling.fill(uploads.remainder(before, revision));
-                reached.set(uploads.copySegments(rate(0)));
+                filling.fill(segments.nextGap(before, revision));
+                reached.set(segments.copy(rate(0)));
             }
             if (role.writing() != null && reached.get() < revision) {
-                uploads.copyMissingFull(rate(0));
-                reached.set(uploads.copySegments(rate(0)));
+                fulls.copyMissing(rate(0));
+                reached.set(segments.copy(rate(0)));
             }
             return null;
         });

@@ -172,13 +172,13 @@ public final class Timelines {
      */
     void learn(BackupHistory history, long termMax) {
         synchronized (byTerm) {
-            for (BackupHistory.Timeline told : history.getTimelinesList()) {
-                Position end = new Position(Math.max(0, told.getEndIndex()), Math.max(0, told.getEndRevision()));
-                Timeline known = byTerm.getOrDefault(told.getTerm(), new Timeline(told.getTerm(), told.getId(), end));
-                if (told.getTerm() > 0
-                        && told.getTerm() <= termMax
-                        && told.getId() != 0
-                        && known.id() == told.getId()) {
+            for (BackupHistory.Timeline reported : history.getTimelinesList()) {
+                Position end = new Position(Math.max(0, reported.getEndIndex()), Math.max(0, reported.getEndRevision()));
+                Timeline known = byTerm.getOrDefault(reported.getTerm(), new Timeline(reported.getTerm(), reported.getId(), end));
+                if (reported.getTerm() > 0
+                        && reported.getTerm() <= termMax
+                        && reported.getId() != 0
+                        && known.id() == reported.getId()) {
                     add(new Timeline(known.term(), known.id(), known.end().max(end)));
                 }
             }

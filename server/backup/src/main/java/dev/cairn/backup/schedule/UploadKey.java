@@ -1,7 +1,7 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.BucketListing;
+import dev.cairn.backup.destination.Destination;
 import dev.cairn.backup.remote.BackupBucket;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,12 +55,12 @@ final class UploadKey {
     }
 
     /** Looks for encrypted backups in the bucket, including those of other bootstraps. Call it before any upload. */
-    void inspect(BucketListing listing) throws IOException {
+    void inspect(Destination stored) throws IOException {
         if (bucket.encrypts()) {
             return;
         }
         prefixEncrypted =
-                !listing.other().isEmpty() || ((prefixEncrypted || !prefixInspected) && bucket.hasEncryptedBackups());
+                stored.hasUnusableFiles() || ((prefixEncrypted || !prefixInspected) && bucket.hasEncryptedBackups());
         prefixInspected = true;
         if (isMissing() && !logged) {
             LOG.atWarn()

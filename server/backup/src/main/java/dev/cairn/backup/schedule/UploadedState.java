@@ -1,7 +1,11 @@
 package dev.cairn.backup.schedule;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.backup.archive.BackupDirectory.Full;
+import dev.cairn.backup.archive.Catalog;
+import dev.cairn.backup.archive.SegmentEnds;
 import dev.cairn.member.thread.NanoClock;
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,6 +16,7 @@ final class UploadedState {
     /** Keeps differences of the monotonic clock from overflowing. */
     private static final long AGE_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
 
+    private final SegmentEnds ends;
     private final Clock clock;
     private final NanoClock nanos;
 
@@ -27,7 +32,8 @@ final class UploadedState {
     @GuardedBy("this")
     private long startedNanos;
 
-    UploadedState(Clock clock, NanoClock nanos) {
+    UploadedState(SegmentEnds ends, Clock clock, NanoClock nanos) {
+        this.ends = ends;
         this.clock = clock;
         this.nanos = nanos;
         this.startedNanos = nanos.nanos();
@@ -44,10 +50,6 @@ final class UploadedState {
         startedNanos = nanos.nanos();
     }
 
-    synchronized boolean isKnown() {
-        return known;
-    }
-
     /** The age of the state. While no state is known, returns the time since the last {@link #restart}. */
     synchronized long ageSeconds() {
         return TimeUnit.NANOSECONDS.toSeconds(nanos.nanos() - (known ? currentAtNanos : startedNanos));
@@ -56,6 +58,31 @@ final class UploadedState {
     /** The revision of the state; 0 while no state is known. */
     synchronized long revision() {
         return revision;
+    }
+
+    /** The newest revision that these objects restore, by their names; 0 if there is no full backup. */
+    long reach(Catalog stored) throws IOException {
+        Full newest = stored.newestFull().orElse(null);
+        if (newest == null) {
+            return 0;
+        }
+        return newest.isLegacy() ? newest.revision() : stored.reach(newest, ends, Long.MAX_VALUE);
+    }
+
+    /**
+     * Advances the state by the names of these objects. A name tells only when a segment was begun, so the state seems
+     * older than it is until this member uploads a segment itself.
+     */
+    void advance(Catalog stored) throws IOException {
+        Full newest = stored.newestFull().orElse(null);
+        if (newest == null) {
+            return;
+        }
+        long reached = reach(stored);
+        advance(newest.time(), reached);
+        stored.continuing(newest).stream()
+                .filter(segment -> segment.after() <= reached)
+                .forEach(segment -> advance(Instant.ofEpochMilli(segment.created()), reached));
     }
 
     /** Records that the bucket can restore the state of this time, and at least this revision. */

@@ -113,7 +113,7 @@ final class WriterRole {
     }
 
     /** A number that rises whenever this member begins or ceases to write a timeline. */
-    long writerTerm() {
+    long epoch() {
         return epoch;
     }
 

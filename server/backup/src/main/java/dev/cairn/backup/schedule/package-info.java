@@ -2,11 +2,20 @@
  * Backups that the server takes by itself, which etcd does not have: scheduled full backups, and an archive of the
  * revisions between them.
  *
- * <p>Read {@link dev.cairn.backup.schedule.ScheduledBackups} first, for the threads. {@code WriterRole} decides which
- * member writes, and {@link dev.cairn.backup.schedule.Timelines} records the history of its state. A {@code
- * BackupBranches} compares that history with a destination. {@code FullBackups} takes full backups and applies the
- * {@code Retention}, {@code RevisionArchive} archives the revisions between them, and {@code Uploads} copies both to a
- * bucket. File names and formats are in {@code dev.cairn.backup.archive}.
+ * <p>Read {@link dev.cairn.backup.schedule.ScheduledBackups} first, for the threads. A backup then takes this path:
+ *
+ * <ol>
+ *   <li>{@code WriterRole} decides which member writes, and {@link dev.cairn.backup.schedule.Timelines} records the
+ *       history of that member's state.
+ *   <li>{@code FullBackups} takes a full backup when the {@code BackupSchedule} says so.
+ *   <li>{@code RevisionArchive} has a {@code Recorder} write the later revisions to segments.
+ *   <li>{@code ScheduledUploads} runs {@code FullUploads} and {@code SegmentUploads}, which copy both to a bucket.
+ *   <li>{@code FullBackups} and {@code BucketRetention} delete what has expired. They delete nothing beside another
+ *       cluster's branch, which the {@code ForkDetector} reports.
+ * </ol>
+ *
+ * <p>File names and formats are in {@code dev.cairn.backup.archive}. Listings, the rules of retention and the beginning
+ * of a restore are in {@code dev.cairn.backup.destination}.
  *
  * <p><b>One member writes</b>, normally the leader. It decides by the content of its directory. Members that share a
  * directory continue where the previous writer stopped. Members with separate directories each have their own schedule,

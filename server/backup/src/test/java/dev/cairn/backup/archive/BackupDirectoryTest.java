@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.backup.archive.BackupDirectory.Segment;
-import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.BranchChoice;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,8 +26,8 @@ class BackupDirectoryTest {
     @Test
     void shouldFindItsFilesInOrder() throws IOException {
         BackupDirectory directory = BackupDirectory.of(top, 0xabc, 5);
-        assertThat(directory.fulls()).isEmpty();
-        assertThat(directory.segments()).isEmpty();
+        assertThat(ListedFiles.in(directory).fulls()).isEmpty();
+        assertThat(ListedFiles.in(directory).segments()).isEmpty();
         directory.prepare();
         directory.prepare();
         Instant time = Instant.parse("2026-11-22T03:15:00Z");
@@ -47,7 +48,7 @@ class BackupDirectoryTest {
                 "20261122T031500Z-9.db")) {
             Files.createFile(directory.path().resolve(foreign));
         }
-        assertThat(directory.fulls())
+        assertThat(ListedFiles.in(directory).fulls())
                 .containsExactly(
                         new BackupDirectory.Full(files.get(0), time, 9, 0, OptionalLong.empty(), 0),
                         new BackupDirectory.Full(files.get(1), time, 10, 4, OptionalLong.of(-1), 0),
@@ -57,10 +58,10 @@ class BackupDirectoryTest {
         Files.createFile(directory.segment(header));
         Files.createFile(directory.archive().resolve("0000000000000000000-0000000000000001-0000000000000001-1.log"));
         Segment segment = new Segment(directory.segment(header), 11, 0, -3, -2, 17, null, Position.OPEN);
-        assertThat(directory.segments()).containsExactly(segment);
+        assertThat(ListedFiles.in(directory).segments()).containsExactly(segment);
         Segment uploaded = segment.uploaded(new Position(40, 20));
-        assertThat(directory.inventory(List.of(uploaded.file())).files().segments())
-                .containsExactly(uploaded);
+        assertThat(directory.segmentNamed(uploaded.file().getFileName().toString()))
+                .isEqualTo(uploaded);
 
         List<Marker> markers = List.of(
                 new Marker.Edge(-1, 2, new Position(3, 4)), new Marker.Conflict(5, -6), new Marker.Abandoned(-7));
@@ -68,7 +69,7 @@ class BackupDirectoryTest {
             directory.mark(marker.name());
         }
         directory.mark("timeline-0000000000000001-0000000000000002-9999999999999999999-1");
-        assertThat(directory.inventory().markers()).hasSameElementsAs(markers);
+        assertThat(ListedFiles.in(directory).markers()).hasSameElementsAs(markers);
     }
 
     @Test

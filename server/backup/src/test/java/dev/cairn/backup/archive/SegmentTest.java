@@ -3,6 +3,8 @@ package dev.cairn.backup.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.backup.destination.Coverage;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.testing.Seed;
@@ -85,7 +87,7 @@ class SegmentTest {
 
     private Reading read(byte[] bytes) throws IOException {
         Files.write(file(), bytes);
-        BackupDirectory.Segment segment = directory.segments().get(0);
+        BackupDirectory.Segment segment = ListedFiles.in(directory).segments().get(0);
         try (SegmentReader reader = SegmentReader.open(segment)) {
             List<Group> found = new ArrayList<>();
             for (Group group = reader.next(); group != null; group = reader.next()) {
@@ -100,13 +102,11 @@ class SegmentTest {
     @Test
     void shouldNotEndARestorableRangeBeforeItBegins() throws IOException {
         Instant rounded = Instant.ofEpochMilli(HEADER.created()).plusSeconds(1);
-        BackupDirectory.Segment segment = directory.segments().get(0);
+        BackupDirectory.Segment segment = ListedFiles.in(directory).segments().get(0);
         var full = new BackupDirectory.Full(
                 top.resolve("full"), rounded, HEADER.after(), 0, OptionalLong.of(segment.line()), segment.timeline());
 
-        Coverage.Builder builder = new Coverage.Builder();
-        builder.addByContent(segment, file -> {});
-        Coverage coverage = builder.build(List.of(full));
+        Coverage coverage = ListedFiles.coverageOf(full, segment);
 
         long last = groups.get(groups.size() - 1).complete();
         assertThat(coverage.ranges()).containsExactly(new Coverage.Range(HEADER.after(), rounded, last, rounded));
@@ -115,7 +115,7 @@ class SegmentTest {
     @Test
     void shouldReadWhatWasWritten() throws IOException {
         assertThat(read(intact)).isEqualTo(new Reading(groups, ""));
-        assertThat(directory.segments())
+        assertThat(ListedFiles.in(directory).segments())
                 .containsExactly(
                         new BackupDirectory.Segment(file(), 10, 0, 3, 2, HEADER.created(), null, Position.OPEN));
     }

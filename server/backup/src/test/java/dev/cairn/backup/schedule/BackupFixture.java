@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.KvException;
@@ -156,7 +156,7 @@ final class BackupFixture {
     RevisionArchive archive(long member, BooleanSupplier leads) {
         return new RevisionArchive(
                 host(member),
-                new LocalBackups(() -> directory, host(member)),
+                host(member).newIndex(() -> directory),
                 () -> leads.getAsBoolean() ? timeline() : null,
                 store::currentRevision,
                 metrics);
@@ -376,10 +376,10 @@ final class BackupFixture {
     }
 
     /** The restored users, roles and quotas, by bucket and key. */
-    static Map<String, String> settingsOf(PointInTime way) throws IOException {
+    static Map<String, String> settingsOf(PointInTime point) throws IOException {
         Map<String, String> found = new TreeMap<>();
-        try (DatabaseFile base = DatabaseFile.open(way.full().file(), false, WorkProgress.UNSEEN)) {
-            way.from(base).visit(new TableSource.Visitor() {
+        try (DatabaseFile base = DatabaseFile.open(point.full().file(), false, WorkProgress.UNSEEN)) {
+            point.from(base).visit(new TableSource.Visitor() {
                 private String open = "";
 
                 @Override
@@ -437,12 +437,12 @@ final class BackupFixture {
         return BackupSource.of(top, null)
                 .open(top, WorkProgress.UNSEEN)
                 .find(target, OptionalLong.empty(), false)
-                .way();
+                .point();
     }
 
-    Content restored(PointInTime way) throws IOException {
-        try (DatabaseFile base = DatabaseFile.open(way.full().file(), false, WorkProgress.UNSEEN)) {
-            return contentOf(way.from(base));
+    Content restored(PointInTime point) throws IOException {
+        try (DatabaseFile base = DatabaseFile.open(point.full().file(), false, WorkProgress.UNSEEN)) {
+            return contentOf(point.from(base));
         }
     }
 

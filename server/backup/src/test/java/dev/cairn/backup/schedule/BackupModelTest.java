@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
+import dev.cairn.backup.destination.Branch;
 import dev.cairn.files.Directories;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.storage.snapshot.WorkProgress;
@@ -116,7 +116,7 @@ class BackupModelTest {
                 PointInTime found = cluster.source()
                         .open(scratch, WorkProgress.UNSEEN)
                         .find(target, branch, false)
-                        .way();
+                        .point();
                 long revision = found.revision();
                 assertThat(cluster.fixture.restored(found).at(revision))
                         .isEqualTo(cluster.fixture.history().at(revision));

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.backup.destination.Branch;
+import dev.cairn.backup.destination.BranchChoice;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.files.Directories;
 import dev.cairn.mvcc.Table;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -141,10 +142,10 @@ class CloneTest {
         assertThat(production.leading().status().getFork())
                 .contains(drill.directoryOf(1).name());
         BranchChoice selection = drill.open(drill.source());
-        assertThat(selection.eldersThatWentOn(selection.branchOf(drill.timeline())))
+        assertThat(selection.olderBranchesStillWritten(selection.branchOf(drill.timeline())))
                 .map(Branch::id)
                 .containsExactly(production.timeline());
-        assertThat(selection.eldersThatWentOn(selection.branchOf(production.timeline())))
+        assertThat(selection.olderBranchesStillWritten(selection.branchOf(production.timeline())))
                 .isEmpty();
 
         drill.choose();
@@ -174,10 +175,10 @@ class CloneTest {
         assertThat(rolledBack.leading().status().getFork()).isNotEmpty();
         assertListed(production, rolledBack);
         for (TestCluster each : List.of(production, rolledBack)) {
-            PointInTime way = each.open(each.source())
+            PointInTime point = each.open(each.source())
                     .find(each.latest(), OptionalLong.of(each.timeline()), false)
-                    .way();
-            assertThat(BackupFixture.settingsOf(way)).hasSize(each.equals(production) ? 1 : 0);
+                    .point();
+            assertThat(BackupFixture.settingsOf(point)).hasSize(each.equals(production) ? 1 : 0);
         }
     }
 
@@ -191,7 +192,7 @@ class CloneTest {
         production.stop();
         rolledBack.start(1, "all");
         rolledBack.write(MINUTE.multipliedBy(2));
-        assertThat(production.directoryOf(1).fulls()).hasSize(1);
+        assertThat(ListedFiles.in(production.directoryOf(1)).fulls()).hasSize(1);
         for (TestCluster each : List.of(production, rolledBack)) {
             for (long revision = 2; revision <= each.revision(); revision++) {
                 assertThat(each.restore(
@@ -210,7 +211,7 @@ class CloneTest {
         moved.start(1, "all");
         moved.write(MINUTE.multipliedBy(4));
         assertThat(moved.leading().status().getFork()).isEmpty();
-        assertThat(moved.directoryOf(1).fulls()).hasSize(2);
+        assertThat(ListedFiles.in(moved.directoryOf(1)).fulls()).hasSize(2);
         assertThat(moved.restoreLatest()).isEqualTo(moved.revision());
     }
 

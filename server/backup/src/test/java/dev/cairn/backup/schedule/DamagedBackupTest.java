@@ -7,7 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.backup.destination.BranchChoice;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.mvcc.Table;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,7 +46,7 @@ class DamagedBackupTest {
         bucket.failing = request -> true;
         TestCluster.Member member = cluster.start(1, "one");
         cluster.write(Duration.ofSeconds(20));
-        Path full = cluster.directoryOf(1).fulls().get(0).file();
+        Path full = ListedFiles.in(cluster.directoryOf(1)).fulls().get(0).file();
         byte[] content = Files.readAllBytes(full);
         content[content.length / 2] ^= 1;
         Files.write(full, content);
@@ -67,7 +68,8 @@ class DamagedBackupTest {
         cluster.uploadInterval = ofMinutes(10);
         cluster.start(1, "one");
         cluster.write(Duration.ofSeconds(40));
-        List<BackupDirectory.Segment> segments = cluster.directoryOf(1).segments();
+        List<BackupDirectory.Segment> segments =
+                ListedFiles.in(cluster.directoryOf(1)).segments();
         int kept = (int) Files.size(segments.get(segments.size() - 1).file());
         if (losesRevision) {
             cluster.fixture.put("last", 0);
@@ -110,8 +112,8 @@ class DamagedBackupTest {
             BackupDirectory directory = cluster.directoryOf(1);
             Files.delete(
                     full
-                            ? directory.fulls().get(0).file()
-                            : directory.segments().get(1).file());
+                            ? ListedFiles.in(directory).fulls().get(0).file()
+                            : ListedFiles.in(directory).segments().get(1).file());
         }
         assertThatThrownBy(cluster::restoreLatest).isInstanceOf(ArchiveException.class);
         cluster.idle(ofMinutes(1));

@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.files.Directories;
 import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
@@ -56,7 +57,7 @@ class EarlierBackupsTest {
         Files.createDirectories(to.resolve("archive"));
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.filter(
-                            path -> BackupDirectory.isBackup(path.getFileName().toString()))
+                            path -> path.toString().matches(".*\\.(db|log)"))
                     .toList()) {
                 Files.move(file, to.resolve(from.relativize(file).toString().replace("-t", "-")));
             }
@@ -92,9 +93,7 @@ class EarlierBackupsTest {
             assertThat(restore(production, place, new Target.AtTime(then))).isEqualTo(7);
         }
         production.write(MINUTE.multipliedBy(16));
-        assertThat(production
-                        .directoryOf(1)
-                        .inventory()
+        assertThat(ListedFiles.in(production.directoryOf(1))
                         .files()
                         .timelines(timeline -> timeline == 0)
                         .isEmpty())
@@ -158,7 +157,7 @@ class EarlierBackupsTest {
         production.link = BackupLink.continues(CLUSTER);
         production.start(1, "all");
         production.write(MINUTE);
-        Files.delete(production.directoryOf(1).fulls().get(0).file());
+        Files.delete(ListedFiles.in(production.directoryOf(1)).fulls().get(0).file());
         assertThatThrownBy(production::restoreLatest).hasMessageContaining("but has no full backup");
     }
 

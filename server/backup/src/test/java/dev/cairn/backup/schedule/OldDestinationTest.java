@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
-import dev.cairn.backup.archive.Branch;
-import dev.cairn.backup.archive.Coverage;
-import dev.cairn.backup.archive.Outline;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.backup.destination.Branch;
+import dev.cairn.backup.destination.BranchChoice;
+import dev.cairn.backup.destination.Coverage;
+import dev.cairn.backup.destination.ListingLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +45,7 @@ class OldDestinationTest {
     void open() throws IOException {
         cluster = new TestCluster(top);
         cluster.bucket = bucket;
-        cluster.limits = new Outline.Limits(6, 12);
+        cluster.limits = new ListingLimits(6, 12);
         cluster.interval = ofMinutes(1);
         cluster.uploadInterval = Duration.ofSeconds(20);
         cluster.retention = 0;
@@ -55,17 +55,17 @@ class OldDestinationTest {
 
     @Test
     void shouldWorkWithTwoWeeksOfObjects() throws IOException {
-        workWithPast(14, new Outline.Limits(30, 1100));
+        workWithPast(14, new ListingLimits(30, 1100));
     }
 
     @Test
     @Tag("long")
     @Tag("scale")
     void shouldWorkWithThreeYearsOfObjects() throws IOException {
-        workWithPast(3 * 365, Outline.Limits.DEFAULT);
+        workWithPast(3 * 365, ListingLimits.DEFAULT);
     }
 
-    private void workWithPast(int days, Outline.Limits limits) throws IOException {
+    private void workWithPast(int days, ListingLimits limits) throws IOException {
         cluster.limits = limits;
         cluster.interval = Duration.ofHours(6);
         cluster.uploadInterval = ofMinutes(1);
@@ -103,12 +103,12 @@ class OldDestinationTest {
                 .map(Coverage.Range::last)
                 .containsExactly(7L);
         PointInTime latest =
-                selection.find(cluster.latest(), OptionalLong.empty(), false).way();
+                selection.find(cluster.latest(), OptionalLong.empty(), false).point();
         assertThat(cluster.fixture.restored(latest).at(7))
                 .isEqualTo(cluster.fixture.history().at(7));
         assertThat(selection
                         .find(new Target.AtTime(early), OptionalLong.empty(), false)
-                        .way()
+                        .point()
                         .time())
                 .isBetween(early.minusSeconds(60), early);
         assertThat(aged.requests)
@@ -118,7 +118,7 @@ class OldDestinationTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void shouldRestoreAndExpireFilesThatListingsOmit(boolean inBucket) throws IOException {
+    void shouldRestoreAndExpireFilesThatListingsFold(boolean inBucket) throws IOException {
         cluster.bucket = inBucket ? bucket : null;
         cluster.retention = 20;
         cluster.bucketRetention = 20;

@@ -9,6 +9,7 @@ import dev.cairn.backup.archive.SegmentHeader;
 import dev.cairn.backup.archive.SegmentReader;
 import dev.cairn.backup.archive.SegmentWriter;
 import dev.cairn.backup.archive.Target;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.mvcc.Table;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import java.io.IOException;
@@ -147,7 +148,7 @@ class RestoredTablesTest {
 
     /** Rewrites the archive as an earlier release would have written it. */
     private void removeChanges() throws IOException {
-        for (Segment segment : fixture.directory.segments()) {
+        for (Segment segment : ListedFiles.in(fixture.directory).segments()) {
             List<Group> groups = new ArrayList<>();
             SegmentHeader header;
             try (SegmentReader reader = SegmentReader.open(segment)) {
@@ -196,7 +197,7 @@ class RestoredTablesTest {
         archive.work();
         fixture.set(Table.AUTH_USERS, "dismissed", null);
         archive.work();
-        Path file = fixture.directory.segments().get(0).file();
+        Path file = ListedFiles.in(fixture.directory).segments().get(0).file();
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length - 1] ^= 1;
         Files.write(file, bytes);

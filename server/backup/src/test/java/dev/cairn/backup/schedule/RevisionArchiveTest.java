@@ -12,6 +12,7 @@ import dev.cairn.backup.archive.SegmentEnds;
 import dev.cairn.backup.archive.SegmentHeader;
 import dev.cairn.backup.archive.SegmentWriter;
 import dev.cairn.backup.archive.Target;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import java.io.IOException;
@@ -114,7 +115,7 @@ class RevisionArchiveTest {
         checks.set(0);
         archive.work();
 
-        assertThat(fixture.directory.segments()).hasSize(2);
+        assertThat(ListedFiles.in(fixture.directory).segments()).hasSize(2);
         long revision = fixture.store.currentRevision();
         assertThat(fixture.restored(revision).at(revision).keySet())
                 .isEqualTo(fixture.history().at(revision).keySet());
@@ -129,16 +130,20 @@ class RevisionArchiveTest {
             archive.rollSegment();
             archive.work();
             assertThat(archive.openFile()).isNull();
-            int closed = fixture.directory.segments().size();
+            int closed = ListedFiles.in(fixture.directory).segments().size();
             fixture.put("key", 0);
             CompletableFuture<Void> work = CompletableFuture.runAsync(archive::work);
             List<Segment> listed;
             do {
-                listed = fixture.directory.segments();
+                listed = ListedFiles.in(fixture.directory).segments();
             } while (listed.size() == closed && !work.isDone());
             Path open = archive.openFile();
             work.get();
-            assertThat(open).isEqualTo(fixture.directory.segments().get(closed).file());
+            assertThat(open)
+                    .isEqualTo(ListedFiles.in(fixture.directory)
+                            .segments()
+                            .get(closed)
+                            .file());
         }
     }
 
@@ -228,7 +233,7 @@ class RevisionArchiveTest {
         fixture.set(Table.AUTH_USERS, "of the successor", "hash");
         fixture.leading = false;
         archive.work();
-        assertThat(fixture.directory.segments()).singleElement().satisfies(segment -> {
+        assertThat(ListedFiles.in(fixture.directory).segments()).singleElement().satisfies(segment -> {
             assertThat(segment.timeline()).isEqualTo(ended.id());
             assertThat(new SegmentEnds().of(segment)).isEqualTo(new Position(0, 2));
         });
@@ -245,7 +250,7 @@ class RevisionArchiveTest {
             archive.work();
             // The state after a crash: the segment was not closed, and its end is torn or missing.
             archive = fixture.archive(1);
-            Path last = fixture.directory.segments().stream()
+            Path last = ListedFiles.in(fixture.directory).segments().stream()
                     .max((a, b) -> Long.compare(a.created(), b.created()))
                     .map(Segment::file)
                     .orElseThrow();
@@ -287,9 +292,9 @@ class RevisionArchiveTest {
         long first = fixture.full().revision();
         fixture.write(10);
         archive.work();
-        for (Segment segment : fixture.directory
+        for (Segment segment : ListedFiles.in(fixture.directory)
                 .segments()
-                .subList(1, fixture.directory.segments().size())) {
+                .subList(1, ListedFiles.in(fixture.directory).segments().size())) {
             Files.delete(segment.file());
         }
         fixture.pass(Duration.ofSeconds(1));
@@ -346,10 +351,12 @@ class RevisionArchiveTest {
         for (int i = 0; i < 200; i++) {
             long span = Duration.between(full.time(), known.lastKey()).toMillis();
             Instant time = full.time().plusMillis((long) (fixture.random.nextDouble() * span));
-            PointInTime way = fixture.find(new Target.AtTime(time));
+            PointInTime point = fixture.find(new Target.AtTime(time));
             long expected = known.floorEntry(time).getValue();
-            assertThat(way.revision()).as("seed %d time %s", fixture.seed, time).isEqualTo(expected);
-            assertThat(fixture.restored(way).at(expected)).isEqualTo(history.at(expected));
+            assertThat(point.revision())
+                    .as("seed %d time %s", fixture.seed, time)
+                    .isEqualTo(expected);
+            assertThat(fixture.restored(point).at(expected)).isEqualTo(history.at(expected));
         }
         // Times after the last archived group and before the first full backup cannot be restored.
         assertThatThrownBy(() -> fixture.find(new Target.AtTime(fixture.now().plusSeconds(1))))
@@ -485,7 +492,7 @@ class RevisionArchiveTest {
             archive.work();
         }
         archive.close();
-        Path file = fixture.directory.segments().get(0).file();
+        Path file = ListedFiles.in(fixture.directory).segments().get(0).file();
         byte[] intact = Files.readAllBytes(file);
         BackupFixture.Content history = fixture.history();
         for (int i = 0; i < 300; i++) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Target;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.telemetry.metrics.BackupMetrics;
 import java.io.IOException;
@@ -68,7 +69,7 @@ class ScheduledBackupsTest {
         assertThat(taken()).as("seed %d", cluster.fixture.seed).isEqualTo(5);
         assertThat(total(metrics -> metrics.archiveGaps.value() + metrics.forked.value()))
                 .isZero();
-        List<Full> fulls = cluster.directoryOf(1).fulls();
+        List<Full> fulls = ListedFiles.in(cluster.directoryOf(1)).fulls();
         assertThat(fulls).hasSize(3);
         for (long revision = fulls.get(0).revision(); revision <= cluster.revision(); revision++) {
             assertThat(cluster.restore(new Target.AtRevision(revision))).isEqualTo(revision);
@@ -104,7 +105,7 @@ class ScheduledBackupsTest {
         cluster.elect(3);
         cluster.write(Duration.ofMinutes(1));
         assertThat(cluster.writers()).containsExactly(3L);
-        assertThat(cluster.directoryOf(3).fulls()).hasSize(1);
+        assertThat(ListedFiles.in(cluster.directoryOf(3)).fulls()).hasSize(1);
         assertThat(cluster.restoreLatest()).isEqualTo(cluster.revision());
     }
 
@@ -126,7 +127,7 @@ class ScheduledBackupsTest {
         cluster.elect(3);
         cluster.write(Duration.ofMinutes(1));
         assertThat(cluster.leading().status().getFork()).isEmpty();
-        assertThat(cluster.directoryOf(3).fulls()).hasSize(1);
+        assertThat(ListedFiles.in(cluster.directoryOf(3)).fulls()).hasSize(1);
         assertThat(cluster.restoreLatest()).isEqualTo(cluster.revision());
     }
 
@@ -139,7 +140,7 @@ class ScheduledBackupsTest {
             cluster.elect(1);
             cluster.tick();
         }
-        assertThat(cluster.directoryOf(1).inventory().markers()).hasSizeBetween(256, 258);
+        assertThat(ListedFiles.in(cluster.directoryOf(1)).markers()).hasSizeBetween(256, 258);
         assertThat(cluster.leading().status().getFork()).isEmpty();
         assertThat(cluster.restoreLatest()).isEqualTo(cluster.revision());
     }
@@ -202,7 +203,7 @@ class ScheduledBackupsTest {
                 .hasMessageContaining("ends at revision " + archived);
     }
 
-    /** The volume has room for the archive of less than one interval, or of a little more. */
+    /** The volume has space for the archive of less than one interval, or of a little more. */
     @ParameterizedTest
     @ValueSource(ints = {400_000, 900_000})
     void shouldFreeAFullVolumeOnceItsFilesHaveExpired(int volumeBytes) throws IOException {
@@ -242,12 +243,13 @@ class ScheduledBackupsTest {
     }
 
     @Test
-    void shouldLeaveRoomForAMemberOnTheSameDisk() throws IOException {
+    void shouldLeaveSpaceForAMemberOnTheSameDisk() throws IOException {
         long free = top.toFile().getUsableSpace();
-        long reserve = Math.min(top.toFile().getTotalSpace() / 4, BackupRoom.LOG_BYTES + (8L << 30));
-        assertThat(BackupRoom.beside(List.of(top), () -> 8L << 30).freeBytes(top))
+        long reserve = Math.min(top.toFile().getTotalSpace() / 4, FreeSpace.LOG_BYTES + (8L << 30));
+        assertThat(FreeSpace.reservingFor(List.of(top), () -> 8L << 30).freeBytes(top))
                 .isCloseTo(free - reserve, within(reserve / 2));
-        assertThat(BackupRoom.beside(List.of(), () -> 8L << 30).freeBytes(top)).isCloseTo(free, within(reserve / 2));
+        assertThat(FreeSpace.reservingFor(List.of(), () -> 8L << 30).freeBytes(top))
+                .isCloseTo(free, within(reserve / 2));
     }
 
     @Test
@@ -263,8 +265,8 @@ class ScheduledBackupsTest {
         Files.deleteIfExists(part);
         cluster.idle(Duration.ofMinutes(2));
         assertThat(part).doesNotExist();
-        assertThat(cluster.directoryOf(1).fulls()).hasSize(1);
-        Full full = cluster.directoryOf(1).fulls().get(0);
+        assertThat(ListedFiles.in(cluster.directoryOf(1)).fulls()).hasSize(1);
+        Full full = ListedFiles.in(cluster.directoryOf(1)).fulls().get(0);
         assertThat(full.revision()).isEqualTo(cluster.revision());
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(full.file())))
                 .isEqualTo("rw-------");
@@ -283,7 +285,7 @@ class ScheduledBackupsTest {
         RateLimit fast = new RateLimit(0, fixture::nanos, wait -> {}, () -> true);
         assertThatThrownBy(() -> FullBackup.take(fixture.host(1), fixture.directory, ended, fast))
                 .isInstanceOf(CancellationException.class);
-        assertThat(fixture.directory.fulls()).isEmpty();
+        assertThat(ListedFiles.in(fixture.directory).fulls()).isEmpty();
         assertThat(fixture.directory.part(1)).doesNotExist();
     }
 }

@@ -3,12 +3,12 @@ package dev.cairn.backup.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Outline;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.BranchChoice;
+import dev.cairn.backup.destination.ListingLimits;
 import dev.cairn.backup.remote.BackupBucket;
-import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.BranchChoice;
 import dev.cairn.backup.remote.Encryption;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.BucketUrl;
@@ -72,7 +72,7 @@ final class TestCluster {
     long retention = 3;
     long bucketRetention = 2;
     boolean archive = true;
-    Outline.Limits limits = Outline.Limits.DEFAULT;
+    ListingLimits limits = ListingLimits.DEFAULT;
 
     @Nullable
     MemoryBucket bucket;
@@ -195,7 +195,7 @@ final class TestCluster {
         BackupMetrics metrics = new Metrics().backups();
         ScheduledBackups backups = new ScheduledBackups(
                 new BackupSettings(path, interval, retention, 0, archive, upload),
-                bucket == null ? null : new BackupBucket(bucket, URL, key, limits),
+                bucket == null ? null : new BackupBucket(bucket, URL, key),
                 host,
                 metrics);
         members.put(id, new Member(backups, timelines, metrics, path));
@@ -215,7 +215,7 @@ final class TestCluster {
                 member,
                 null,
                 directory -> Long.MAX_VALUE,
-                Outline.Limits.DEFAULT,
+                ListingLimits.DEFAULT,
                 name -> {
                     throw new AssertionError("no thread is needed for " + name);
                 },
@@ -342,7 +342,7 @@ final class TestCluster {
     BackupSource source() throws IOException {
         return bucket == null
                 ? BackupSource.of(leading().directory(), null)
-                : BackupSource.of(new BackupBucket(bucket, URL, key, limits));
+                : BackupSource.of(new BackupBucket(bucket, URL, key), limits);
     }
 
     BranchChoice open(BackupSource source) throws IOException {
@@ -355,12 +355,12 @@ final class TestCluster {
 
     /** Restores a point, checks that it is one of this cluster, and returns its revision. */
     long restore(BackupSource source, Target target, OptionalLong branch) throws IOException {
-        PointInTime way = open(source).find(target, branch, false).way();
-        assertThat(way.revision()).as("seed %d, %s", fixture.seed, target).isLessThanOrEqualTo(revision());
-        assertThat(fixture.restored(way).at(way.revision()))
+        PointInTime point = open(source).find(target, branch, false).point();
+        assertThat(point.revision()).as("seed %d, %s", fixture.seed, target).isLessThanOrEqualTo(revision());
+        assertThat(fixture.restored(point).at(point.revision()))
                 .as("seed %d, %s", fixture.seed, target)
-                .isEqualTo(fixture.history().at(way.revision()));
-        return way.revision();
+                .isEqualTo(fixture.history().at(point.revision()));
+        return point.revision();
     }
 
     long restore(Target target) throws IOException {

@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.ListedFiles;
 import dev.cairn.backup.remote.Encryption;
 import dev.cairn.telemetry.metrics.UploadMetrics;
 import java.io.IOException;
@@ -189,7 +190,7 @@ class UploadsTest {
         cluster.write(UPLOAD_INTERVAL);
         bucket.failing = request -> true;
         cluster.write(UPLOAD_INTERVAL.multipliedBy(3));
-        List<Segment> segments = cluster.directoryOf(1).segments();
+        List<Segment> segments = ListedFiles.in(cluster.directoryOf(1)).segments();
         Path waiting = segments.get(segments.size() - 2).file();
         byte[] content = Files.readAllBytes(waiting);
         content[content.length / 2] ^= 1;
@@ -210,7 +211,7 @@ class UploadsTest {
         cluster.start(1, "one");
         bucket.failing = request -> true;
         cluster.write(UPLOAD_INTERVAL);
-        Files.write(cluster.directoryOf(1).fulls().get(1).file(), new byte[1]);
+        Files.write(ListedFiles.in(cluster.directoryOf(1)).fulls().get(1).file(), new byte[1]);
         bucket.failing = request -> false;
         cluster.idle(UPLOAD_INTERVAL.multipliedBy(2));
         assertThat(bucket.keys(".db.enc")).hasSize(2);

@@ -1,9 +1,8 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.backup.destination.DirectoryIndex;
 import dev.cairn.backup.remote.BackupBucket;
-import dev.cairn.config.BackupSettings;
-import dev.cairn.config.UploadSettings;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,7 +19,7 @@ public final class WriterWithGap {
     private final MemoryBucket bucket = new MemoryBucket();
     private final BackupFixture fixture;
     private final RevisionArchive archive;
-    private final Uploads uploads;
+    private final SegmentUploads uploads;
 
     public WriterWithGap(Path top) {
         fixture = new BackupFixture(top);
@@ -40,17 +39,10 @@ public final class WriterWithGap {
         bucket.objects.put("etcd/" + fixture.directory.relative(full), new byte[1]);
         fixture.pass(Duration.ofMinutes(1));
 
-        LocalBackups local = new LocalBackups(() -> fixture.directory, host);
+        DirectoryIndex local = host.newIndex(() -> fixture.directory);
         archive = new RevisionArchive(host, local, role::writing, fixture.store::currentRevision, fixture.metrics);
-        UploadSettings upload = new UploadSettings(TestCluster.URL, Duration.ofMinutes(1), 0, null);
-        uploads = new Uploads(
-                new BackupSettings(top, Duration.ofHours(1), 0, 0, true, upload),
-                new BackupBucket(bucket, TestCluster.URL, null),
-                host,
-                local,
-                role,
-                archive,
-                fixture.metrics.uploads());
+        BackupBucket backups = new BackupBucket(bucket, TestCluster.URL, null);
+        uploads = new SegmentUploads(new Uploader(backups, host, local, role, fixture.metrics.uploads()), archive);
         archive.work();
     }
 
@@ -61,7 +53,7 @@ public final class WriterWithGap {
 
     /** One round of the thread that uploads segments. */
     public void upload() throws IOException {
-        uploads.copySegments(new RateLimit(0, fixture::nanos, wait -> {}, () -> true));
+        uploads.copy(new RateLimit(0, fixture::nanos, wait -> {}, () -> true));
     }
 
     /** The revisions of each segment in the bucket, as "first-last". */

@@ -1,6 +1,7 @@
-package dev.cairn.backup.remote;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.remote.Bucket;
 import dev.cairn.files.Directories;
 import java.io.File;
 import java.io.IOException;

@@ -1,9 +1,8 @@
-package dev.cairn.backup.schedule;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.Catalog;
-import dev.cairn.backup.archive.Omissions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,26 +30,25 @@ import java.util.stream.Stream;
  * <p>Backups are ordered by revision and log index, so a wrong clock cannot make a new backup the oldest.
  *
  * @param count the value of {@code --backup-retention}; 0 keeps all
- * @param omitted the files that the catalogs leave out. They count as newer backups, and are not deleted.
  */
-record Retention(long count, Duration interval, Instant now, Omissions omitted) {
+public record Retention(long count, Duration interval, Instant now) {
     /** The time of a full backup is rounded up to a second. */
     private static final Duration ROUNDING = Duration.ofSeconds(1);
 
     /**
      * The full backups that the first or the third condition keeps. The others are kept only until they have expired.
      */
-    List<Full> needed(List<Full> oldestFirst) {
-        return oldestFirst.subList(surplus(oldestFirst, count), oldestFirst.size());
+    List<Full> needed(List<Full> oldestFirst, FoldedFiles folded) {
+        return oldestFirst.subList(surplus(oldestFirst, folded, count), oldestFirst.size());
     }
 
     /** How many of the oldest backups meet the first and the third condition for deletion. */
-    private int surplus(List<Full> fulls, long newestKept) {
+    private int surplus(List<Full> fulls, FoldedFiles folded, long newestKept) {
         // Find the newest backup that is old enough. All backups before it are at least as old, even if a wrong clock
         // has dated them in the future.
         for (long next = count == 0 ? 0 : fulls.size() - 1; next > 0; next--) {
             if (isOlder(fulls.get((int) next).time().minus(ROUNDING), count - 1)) {
-                return (int) Math.max(0, Math.min(next, fulls.size() + omitted.fullsBetween(fulls) - newestKept));
+                return (int) Math.max(0, Math.min(next, fulls.size() + folded.fullsBetween(fulls) - newestKept));
             }
         }
         return 0;
@@ -84,10 +82,11 @@ record Retention(long count, Duration interval, Instant now, Omissions omitted) 
      * without its segments.
      *
      * @param ancestors the files that the member's state descends from
-     * @param shortOfRoom whether to waive the first condition. The other two still protect the promised history: with a
+     * @param folded these files count as newer backups, and are not deleted
+     * @param lowOnSpace whether to waive the first condition. The other two still protect the promised history: with a
      *     count of 3, an interval of 6 hours and backups aged 40, 30 and 3 hours, only the oldest one is deleted.
      */
-    List<Path> unneeded(Catalog ancestors, boolean shortOfRoom) {
+    List<Path> unneeded(Catalog ancestors, FoldedFiles folded, boolean lowOnSpace) {
         List<Full> fulls = ancestors.fulls();
         if (count == 0 || fulls.isEmpty()) {
             return List.of();
@@ -96,10 +95,10 @@ record Retention(long count, Duration interval, Instant now, Omissions omitted) 
         for (int i = 0; i < fulls.size(); i++) {
             expired = isExpired(fulls.get(i).time()) ? i + 1 : expired;
         }
-        Set<Path> bounds = omitted.bounds();
-        int beforeOmitted = (int)
+        Set<Path> bounds = folded.bounds();
+        int beforeFolded = (int)
                 fulls.stream().takeWhile(full -> !bounds.contains(full.file())).count();
-        int deleted = Math.min(Math.min(expired, beforeOmitted), surplus(fulls, shortOfRoom ? 1 : count));
+        int deleted = Math.min(Math.min(expired, beforeFolded), surplus(fulls, folded, lowOnSpace ? 1 : count));
         List<Full> kept = fulls.subList(deleted, fulls.size());
         Set<Path> needed = files(ancestors, kept);
         // A segment that precedes all full backups of a directory may be waiting for its upload. So it is deleted only

@@ -1,4 +1,4 @@
-package dev.cairn.backup.archive;
+package dev.cairn.backup.destination;
 
 import java.util.Comparator;
 import java.util.NavigableSet;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param <T> full backups or segments
  */
 final class Extremes<T> {
-    /** A file in one form. See {@link BucketListing#bytes}. */
+    /** A stored file. See {@link Inventory#bytes}. */
     record Item<T>(T file, boolean usable, long bytes) {}
 
     private final Comparator<Item<T>> order;
@@ -30,7 +30,7 @@ final class Extremes<T> {
     /** The highest file that is not among the newest; null while all are. */
     private @Nullable Item<T> floor;
 
-    /** The lowest file that found no room among the oldest. Higher ones stay out even after a removal has made room. */
+    /** The lowest file that did not fit among the oldest. Higher ones stay out, even after a removal. */
     private @Nullable Item<T> ceiling;
 
     /** @param expires only files that match are kept as the oldest */

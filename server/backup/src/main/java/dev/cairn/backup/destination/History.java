@@ -1,7 +1,11 @@
-package dev.cairn.backup.archive;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.backup.archive.Catalog;
+import dev.cairn.backup.archive.Marker;
+import dev.cairn.backup.archive.Position;
+import dev.cairn.backup.archive.SegmentEnds;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -31,7 +35,7 @@ import java.util.TreeMap;
  * files beyond revision 40, which X does not continue. If production had stayed in A and written nothing, X would look
  * like its successor. For that case, the writer of A records a {@link Marker.Conflict} when it sees X.
  */
-public final class History {
+final class History {
     private final List<Inventory> directories;
     private final Catalog files;
     private final Set<Marker> markers = new HashSet<>();
@@ -42,7 +46,7 @@ public final class History {
 
     private final LegacyBranches legacy;
 
-    public History(List<Inventory> directories, SegmentEnds ends) throws IOException {
+    History(List<Inventory> directories, SegmentEnds ends) throws IOException {
         this.directories = List.copyOf(directories);
         this.files = directories.stream().map(Inventory::files).reduce(Catalog.EMPTY, Catalog::and);
         directories.forEach(directory -> markers.addAll(directory.markers()));
@@ -54,7 +58,7 @@ public final class History {
                 contents.putIfAbsent(edge.timeline(), Position.ZERO);
             }
         }
-        Catalog named = LegacyLayout.otherFiles(files);
+        Catalog named = files.withoutLegacy();
         for (Full full : named.fulls()) {
             contents.merge(full.timeline(), full.position(), Position::max);
         }
@@ -65,20 +69,20 @@ public final class History {
     }
 
     /** How far the files of a timeline reach. */
-    public Position content(long timeline) {
+    Position content(long timeline) {
         return contents.getOrDefault(timeline, Position.ZERO);
     }
 
     /** Whether two copies of one running process have written files of this timeline. */
-    public boolean isMixed(long timeline) {
+    boolean isMixed(long timeline) {
         return markers.contains(new Marker.Conflict(timeline, timeline));
     }
 
     /**
-     * Whether a conflict marker shows that the branch is a clone: it descends from the timeline, but the timeline went
-     * on.
+     * Whether a conflict marker shows that the branch is a clone: it descends from the timeline, although that
+     * timeline had not ended.
      */
-    public boolean isInConflict(long timeline, Branch branch) {
+    boolean isInConflict(long timeline, Branch branch) {
         return markers.stream()
                 .anyMatch(marker -> marker instanceof Marker.Conflict conflict
                         && conflict.timeline() == timeline
@@ -86,12 +90,13 @@ public final class History {
                         && branch.contains(conflict.other()));
     }
 
-    LegacyBranches legacy() {
-        return legacy;
+    /** The conflicts between the legacy lines of these files. */
+    List<Marker.Conflict> lineConflicts(Catalog among) {
+        return legacy.lineConflicts(among);
     }
 
     /** All branches, including abandoned ones. Each file is in at least one. */
-    public List<Branch> branches() {
+    List<Branch> branches() {
         Set<Long> parents = new HashSet<>();
         edgesByChild.values().forEach(edges -> edges.forEach(edge -> parents.add(edge.parent())));
         List<Branch> found = new ArrayList<>();
@@ -122,7 +127,7 @@ public final class History {
     }
 
     /** The backups that lead to the end of this timeline, whether or not another timeline continues it. */
-    public Branch branch(long timeline) {
+    Branch branch(long timeline) {
         Map<Long, Position> ends = new HashMap<>(Map.of(timeline, Position.OPEN));
         Deque<Long> left = new ArrayDeque<>(List.of(timeline));
         while (!left.isEmpty()) {

@@ -1,7 +1,9 @@
-package dev.cairn.backup.archive;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.backup.archive.Catalog;
+import dev.cairn.backup.archive.Position;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Comparator;
@@ -11,24 +13,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files that an {@link Outline} does not list one by one. Immutable.
+ * The files that an {@link InventoryBuilder} has folded into runs, or has skipped. Immutable.
  *
- * @param unread the segments that precede this full backup were not looked at; null if all segments were
+ * @param skippedBefore the segments that precede this full backup were skipped; null if all segments were
  */
-public record Omissions(
+record FoldedFiles(
         List<SegmentRun> segments,
         List<FullRun> fulls,
-        @Nullable Full unread) {
-    public static final Omissions NONE = new Omissions(List.of(), List.of(), null);
+        @Nullable Full skippedBefore) {
+    static final FoldedFiles NONE = new FoldedFiles(List.of(), List.of(), null);
 
     /**
      * Consecutive segments of one writer. A catalog has only the first and the last of them, and gives the first an end
      * that covers those in between.
      *
      * @param reach the last revision that the names show
-     * @param usable see {@link BucketListing#bytes}
+     * @param usable see {@link Inventory#bytes}
      */
-    public record SegmentRun(Segment first, Segment last, long reach, boolean usable) {
+    record SegmentRun(Segment first, Segment last, long reach, boolean usable) {
         /** The two segments that stand for the run, or its only one. */
         List<Segment> bounds() {
             Segment covering = new Segment(
@@ -54,27 +56,27 @@ public record Omissions(
     /**
      * Full backups of one timeline. A catalog has only the first and the last of them.
      *
-     * @param usable see {@link BucketListing#bytes}
+     * @param usable see {@link Inventory#bytes}
      */
-    public record FullRun(Full first, Full last, long count, boolean usable) {}
+    record FullRun(Full first, Full last, long count, boolean usable) {}
 
-    public boolean isEmpty() {
+    boolean isEmpty() {
         return equals(NONE);
     }
 
     /** Whether all names were read. Otherwise an old fork or gap may have been overlooked. */
-    public boolean isComplete() {
-        return unread == null;
+    boolean isScanned() {
+        return skippedBefore == null;
     }
 
-    /** Whether a usable copy of this segment is among the omitted files, or may be. */
-    public boolean includes(Segment segment) {
-        return (unread != null && segment.precedes(unread))
+    /** Whether a usable copy of this segment is among the folded files, or may be. */
+    boolean includes(Segment segment) {
+        return (skippedBefore != null && segment.precedes(skippedBefore))
                 || segments.stream().anyMatch(run -> run.usable() && run.contains(segment));
     }
 
-    /** Whether this full backup may be among the omitted files. */
-    public boolean includes(Full full) {
+    /** Whether this full backup may be among the folded files. */
+    boolean includes(Full full) {
         return fulls.stream()
                 .anyMatch(run -> run.first().timeline() == full.timeline()
                         && Catalog.FULL_ORDER.compare(run.first(), full) <= 0
@@ -82,7 +84,7 @@ public record Omissions(
     }
 
     /** The files that stand for a run in the catalog. They must not be deleted, or the rest would be forgotten. */
-    public Set<Path> bounds() {
+    Set<Path> bounds() {
         Set<Path> files = new HashSet<>();
         segments.forEach(
                 run -> Collections.addAll(files, run.first().file(), run.last().file()));
@@ -91,8 +93,8 @@ public record Omissions(
         return files;
     }
 
-    /** How many usable full backups were omitted between these ones of a branch. */
-    public long fullsBetween(List<Full> listed) {
+    /** How many usable full backups were folded between these ones of a branch. */
+    long fullsBetween(List<Full> listed) {
         Set<Full> present = Set.copyOf(listed);
         return fulls.stream()
                 .filter(run -> run.usable() && present.contains(run.last()))

@@ -1,10 +1,9 @@
-package dev.cairn.backup.schedule;
+package dev.cairn.backup.destination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.Catalog;
-import dev.cairn.backup.archive.Omissions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,7 +17,7 @@ class RetentionTest {
     private static final Instant NOW = Instant.parse("2026-11-22T03:00:00Z");
 
     /** @param hours the age of each full backup, from the lowest revision to the highest */
-    private static List<Integer> deleted(long count, boolean shortOfRoom, int... hours) {
+    private static List<Integer> deleted(long count, boolean lowOnSpace, int... hours) {
         List<Full> fulls = new ArrayList<>();
         for (int i = 0; i < hours.length; i++) {
             fulls.add(new Full(
@@ -29,8 +28,8 @@ class RetentionTest {
                     OptionalLong.of(0),
                     7));
         }
-        return new Retention(count, Duration.ofHours(6), NOW, Omissions.NONE)
-                .unneeded(new Catalog(fulls, List.of()), shortOfRoom).stream()
+        return new Retention(count, Duration.ofHours(6), NOW)
+                .unneeded(new Catalog(fulls, List.of()), FoldedFiles.NONE, lowOnSpace).stream()
                         .map(file -> Integer.parseInt(file.toString()))
                         .toList();
     }

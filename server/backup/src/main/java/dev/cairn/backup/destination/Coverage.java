@@ -1,14 +1,23 @@
-package dev.cairn.backup.archive;
+package dev.cairn.backup.destination;
 
+import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.BackupDirectory.Writer;
+import dev.cairn.backup.archive.Catalog;
+import dev.cairn.backup.archive.Group;
+import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.archive.Position;
+import dev.cairn.backup.archive.SegmentReader;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The revisions that the backups of a branch can restore, if its full backups are intact. Immutable.
@@ -20,8 +29,27 @@ public record Coverage(List<Range> ranges, List<String> damage) {
     /** All revisions from the first to the last can be restored. The times are by the clock of the writer. */
     public record Range(long first, Instant from, long last, Instant until) {}
 
+    /**
+     * Reads the segments of a branch, one at a time. Folded segments are judged by their names if those show their
+     * ends, because downloading years of them would take days.
+     */
+    static Coverage of(Catalog usable, Downloads downloads) throws IOException {
+        Set<Path> listed = usable.segments().stream().map(Segment::file).collect(Collectors.toSet());
+        Builder coverage = new Builder();
+        downloads.forEachSegment(usable, segment -> {
+            Position end = segment.end();
+            if (end == null || listed.contains(segment.file())) {
+                coverage.addByContent(segment, downloads);
+                downloads.release();
+            } else {
+                coverage.addByName(segment, end);
+            }
+        });
+        return coverage.build(usable.fulls());
+    }
+
     /** Collects the segments of a branch. Each writer's segments must come in order. Confined to one thread. */
-    public static final class Builder {
+    static final class Builder {
         /** What each unbroken sequence of a writer's segments covers, under the first of them. */
         private final Map<Segment, Range> sequences = new HashMap<>();
 
@@ -29,7 +57,7 @@ public record Coverage(List<Range> ranges, List<String> damage) {
         private final List<String> damage = new ArrayList<>();
 
         /** Reads a segment and verifies its checksums. */
-        public void addByContent(Segment segment, PointInTime.Fetcher fetcher) throws IOException {
+        void addByContent(Segment segment, PointInTime.Fetcher fetcher) throws IOException {
             try {
                 fetcher.fetch(segment.file());
                 add(segment, read(segment, damage));
@@ -38,8 +66,8 @@ public record Coverage(List<Range> ranges, List<String> damage) {
             }
         }
 
-        /** Believes the end that the name of a segment shows. */
-        public void addByName(Segment segment, Position end) {
+        /** Adds a segment without reading it. */
+        void addByName(Segment segment, Position end) {
             Instant created = Instant.ofEpochMilli(segment.created());
             add(
                     segment,
@@ -61,7 +89,7 @@ public record Coverage(List<Range> ranges, List<String> damage) {
             }
         }
 
-        public Coverage build(List<Full> fulls) {
+        Coverage build(List<Full> fulls) {
             return new Coverage(join(new Catalog(fulls, List.copyOf(sequences.keySet())), sequences), damage);
         }
     }

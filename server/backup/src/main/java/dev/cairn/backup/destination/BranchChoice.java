@@ -1,22 +1,15 @@
-package dev.cairn.backup.remote;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
-import dev.cairn.backup.archive.Branch;
 import dev.cairn.backup.archive.Catalog;
-import dev.cairn.backup.archive.Coverage;
-import dev.cairn.backup.archive.History;
-import dev.cairn.backup.archive.Inventory;
-import dev.cairn.backup.archive.LegacyChecks;
-import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.PointInTime;
-import dev.cairn.backup.archive.Position;
 import dev.cairn.backup.archive.SegmentEnds;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource.Found;
+import dev.cairn.backup.destination.BackupSource.Found;
 import dev.cairn.storage.directory.BackupLink;
 import dev.cairn.storage.snapshot.CompactedHistory;
 import dev.cairn.storage.snapshot.DatabaseFile;
@@ -31,7 +24,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -72,24 +64,9 @@ public final class BranchChoice {
         return source.placeOf(branch.directory());
     }
 
-    /**
-     * Reads the archive of a branch, one segment at a time. Segments that the listing has omitted are judged by their
-     * names if those show their ends, because downloading years of them would take days.
-     */
+    /** Reads the archive of a branch, and returns the revisions that it can restore. */
     public Coverage coverage(Branch branch) throws IOException {
-        Catalog usable = downloads.usable(branch.files(), true, placeOf(branch));
-        Set<Path> listed = usable.segments().stream().map(Segment::file).collect(Collectors.toSet());
-        Coverage.Builder coverage = new Coverage.Builder();
-        downloads.forEachSegment(usable, segment -> {
-            Position end = segment.end();
-            if (end == null || listed.contains(segment.file())) {
-                coverage.addByContent(segment, downloads);
-                downloads.release();
-            } else {
-                coverage.addByName(segment, end);
-            }
-        });
-        return coverage.build(usable.fulls());
+        return Coverage.of(downloads.usable(branch.files(), true, placeOf(branch)), downloads);
     }
 
     /** Replaces the paths of downloaded files in a message with the places that they were downloaded from. */
@@ -108,8 +85,7 @@ public final class BranchChoice {
             }
         }
         List<Branch> containing = branches.stream()
-                .filter(branch ->
-                        branch.contains(id) || !LegacyLayout.line(branch, id).isEmpty())
+                .filter(branch -> branch.contains(id) || !branch.line(id).isEmpty())
                 .toList();
         if (containing.size() != 1) {
             throw new ArchiveException(
@@ -128,9 +104,9 @@ public final class BranchChoice {
      * the first full backup in its last directory. A real restore stops the old cluster first, so if there is such a
      * branch, the given one is probably a restore drill or a clone.
      */
-    public List<Branch> eldersThatWentOn(Branch branch) throws IOException {
+    public List<Branch> olderBranchesStillWritten(Branch branch) throws IOException {
         Instant begun = beginning(branch);
-        List<Branch> elders = new ArrayList<>();
+        List<Branch> older = new ArrayList<>();
         for (Branch other : branches) {
             Instant last = other.files().newest();
             for (Segment segment :
@@ -140,10 +116,10 @@ public final class BranchChoice {
             if (!other.abandoned()
                     && beginning(other).isBefore(begun)
                     && Duration.between(begun, last).compareTo(CLOCK_SKEW) > 0) {
-                elders.add(other);
+                older.add(other);
             }
         }
-        return elders;
+        return older;
     }
 
     /** The time of the oldest full backup in the last directory of a branch; {@link Instant#MAX} if there is none. */
@@ -189,13 +165,13 @@ public final class BranchChoice {
     /**
      * Finds the files that restore a point in time, and makes them readable. See {@link PointInTime#find}.
      *
-     * @param id the branch that the operator has named, or a line of the {@link LegacyLayout}
+     * @param id the branch that the operator has named, or a line of legacy files
      * @throws ArchiveException when the point cannot be restored, or when several branches may have it
      */
     public Found find(Target target, OptionalLong id, boolean withoutHash) throws IOException {
         if (id.isPresent()) {
             Branch branch = branchOf(id.getAsLong());
-            Catalog line = LegacyLayout.line(branch, id.getAsLong());
+            Catalog line = branch.line(id.getAsLong());
             return find(branch, line.isEmpty() ? branch.files() : line, target, withoutHash);
         }
         List<Branch> abandoned = branches.stream().filter(Branch::abandoned).toList();
@@ -225,7 +201,7 @@ public final class BranchChoice {
                 && (target instanceof Target.AtRevision at ? at.revision() < fork : target instanceof Target.AtTime)) {
             try {
                 Found found = find(live.get(0), live.get(0).files(), target, withoutHash);
-                if (found.way().revision() < fork) {
+                if (found.point().revision() < fork) {
                     return refuseIfMixed(found);
                 }
             } catch (ArchiveException e) {
@@ -237,9 +213,9 @@ public final class BranchChoice {
     }
 
     private Found refuseIfMixed(Found found) throws ArchiveException {
-        if (found.way().timelines().stream().anyMatch(history::isMixed)) {
+        if (found.point().timelines().stream().anyMatch(history::isMixed)) {
             throw new ArchiveException("two copies of a running member have written to " + placeOf(found.branch())
-                    + ", so revision " + found.way().revision() + " may be that of either; accept that with --branch="
+                    + ", so revision " + found.point().revision() + " may be that of either; accept that with --branch="
                     + BackupDirectory.hex(found.branch().id()) + ", or restore an earlier point");
         }
         return found;
@@ -248,31 +224,25 @@ public final class BranchChoice {
     private Found find(Branch branch, Catalog wanted, Target target, boolean withoutHash) throws IOException {
         Catalog files = downloads.usable(wanted, target instanceof Target.Latest, placeOf(branch));
         legacy.refuseLineConflicts(branch, files);
-        PointInTime way;
+        PointInTime point;
         try {
-            way = PointInTime.find(
-                    root.resolve(branch.directory()),
-                    Excerpt.around(target, files, downloads),
-                    downloads,
-                    target,
-                    withoutHash,
-                    progress);
+            point = downloads.find(root.resolve(branch.directory()), files, target, withoutHash);
         } catch (ArchiveException e) {
             throw new ArchiveException(describe(String.valueOf(e.getMessage())));
         }
         if (target instanceof Target.Latest) {
-            refuseIfHidden(branch, files, way);
+            refuseIfHidden(branch, files, point);
         }
-        Inventory home = directoryOf(way.full());
-        legacy.refuseIfTwin(source.place(), downloads.directories(), home, files, way);
-        List<String> notes = new ArrayList<>(way.notes());
+        Inventory home = directoryOf(point.full());
+        legacy.refuseIfTwin(source.place(), downloads.directories(), home, files, point);
+        List<String> notes = new ArrayList<>(point.notes());
         notes.addAll(source.notesOnOthers(downloads.directories()));
         String origin = home.links().stream()
                 .filter(BackupLink::isToPredecessor)
                 .map(BackupLink::directory)
                 .min(Comparator.naturalOrder())
                 .orElse(home.directory().name());
-        return new Found(way, branch, describe(way.full().file().toString()), origin, notes);
+        return new Found(point, branch, describe(point.full().file().toString()), origin, notes);
     }
 
     private Inventory directoryOf(Full full) {
@@ -284,17 +254,17 @@ public final class BranchChoice {
     }
 
     /**
-     * Refuses the result if a segment begins after its revision. The cluster then went on after a gap or in another
+     * Refuses the result if a segment begins after its revision. The cluster then continued after a gap or in another
      * directory, but has no full backup from which that newer state could be restored.
      */
-    private void refuseIfHidden(Branch branch, Catalog files, PointInTime way) throws ArchiveException {
-        BackupDirectory home = directoryOf(way.full()).directory();
+    private void refuseIfHidden(Branch branch, Catalog files, PointInTime point) throws ArchiveException {
+        BackupDirectory home = directoryOf(point.full()).directory();
         for (Segment segment : files.segments()) {
-            if (segment.after() > way.revision() && !LegacyChecks.mayBeUnused(segment, home)) {
+            if (segment.after() > point.revision() && !LegacyChecks.mayBeUnused(segment, home)) {
                 throw new ArchiveException("the newest state cannot be restored: " + placeOf(branch)
                         + " reaches at least revision " + files.highestRevision()
                         + ", but has no full backup for it; choose an earlier one with --to-revision="
-                        + way.revision());
+                        + point.revision());
             }
         }
     }
@@ -322,11 +292,10 @@ public final class BranchChoice {
             // With Instant.MIN as the current time, every backup seems to come from a wrong clock. That switches off
             // the check for a store that went back, which a summary does not need.
             Target latest = new Target.Latest(Instant.MIN);
-            PointInTime way = PointInTime.find(
-                    root, Excerpt.around(latest, usable, downloads), downloads, latest, false, progress);
-            try (DatabaseFile full = DatabaseFile.open(way.full().file(), true, progress)) {
-                long keys = new CompactedHistory(way.from(full)).keys();
-                return start + " to " + way.revision() + " at " + way.time() + ", with " + keys
+            PointInTime point = downloads.find(root, usable, latest, false);
+            try (DatabaseFile full = DatabaseFile.open(point.full().file(), true, progress)) {
+                long keys = new CompactedHistory(point.from(full)).keys();
+                return start + " to " + point.revision() + " at " + point.time() + ", with " + keys
                         + (keys == 1 ? " key" : " keys");
             }
         } catch (ArchiveException e) {

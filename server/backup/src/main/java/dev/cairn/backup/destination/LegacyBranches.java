@@ -1,7 +1,11 @@
-package dev.cairn.backup.archive;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.backup.archive.Catalog;
+import dev.cairn.backup.archive.Marker;
+import dev.cairn.backup.archive.Position;
+import dev.cairn.backup.archive.SegmentEnds;
 import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +23,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Gives the files of the {@link LegacyLayout} their place in a {@link History}. Confined to one thread.
+ * Gives the files of earlier releases their place in a {@link History}. Confined to one thread.
  *
  * <p>They name no timeline, so all such files in one directory are treated as one unit. The unit is an ancestor of a
  * cluster that later wrote to the same directory, or to a directory with a {@link BackupLink} to it, provided that none
@@ -40,7 +44,7 @@ final class LegacyBranches {
             throws IOException {
         this.directories = directories;
         this.markers = markers;
-        for (Segment segment : LegacyLayout.files(files).lastSegments()) {
+        for (Segment segment : files.legacy().lastSegments()) {
             lastTimes.put(segment.file(), ends.timeOf(segment));
         }
     }
@@ -49,8 +53,8 @@ final class LegacyBranches {
     List<Branch> besides(List<Branch> found) {
         List<Branch> units = new ArrayList<>();
         for (Inventory inventory : directories) {
-            long id = LegacyLayout.timelineOf(inventory.directory());
-            Catalog files = LegacyLayout.files(inventory.files());
+            long id = inventory.directory().legacyTimeline();
+            Catalog files = inventory.files().legacy();
             if (!files.isEmpty() && found.stream().noneMatch(branch -> branch.contains(id))) {
                 boolean abandoned = markers.contains(new Marker.Abandoned(id));
                 Branch unit = new Branch(
@@ -80,10 +84,10 @@ final class LegacyBranches {
         Deque<Inventory> left = new ArrayDeque<>(used);
         while (!left.isEmpty()) {
             Inventory inventory = left.poll();
-            Catalog unit = LegacyLayout.files(inventory.files());
+            Catalog unit = inventory.files().legacy();
             if (!unit.isEmpty() && precedes(unit, own.files())) {
                 files = files.and(unit);
-                ends.putIfAbsent(LegacyLayout.timelineOf(inventory.directory()), Position.ZERO);
+                ends.putIfAbsent(inventory.directory().legacyTimeline(), Position.ZERO);
             }
             for (Inventory other : directories) {
                 if (inventory
@@ -116,7 +120,7 @@ final class LegacyBranches {
     /** The conflicts between lines. A marker counts only while both of its lines have a full backup in the catalog. */
     List<Marker.Conflict> lineConflicts(Catalog among) {
         Set<OptionalLong> lines =
-                LegacyLayout.files(among).fulls().stream().map(Full::line).collect(Collectors.toSet());
+                among.legacy().fulls().stream().map(Full::line).collect(Collectors.toSet());
         return markers.stream()
                 .filter(Marker.Conflict.class::isInstance)
                 .map(Marker.Conflict.class::cast)

@@ -1,10 +1,9 @@
-package dev.cairn.backup.remote;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.BackupDirectory.Writer;
 import dev.cairn.backup.archive.Catalog;
-import dev.cairn.backup.archive.Omissions;
 import dev.cairn.backup.archive.Target;
 import java.io.IOException;
 import java.time.Instant;
@@ -12,22 +11,20 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 
-/** Picks the files that a restore needs out of an archive whose listing has omitted some. Stateless. */
-final class Excerpt {
+/** Picks the files that a restore needs out of an archive, unfolding the runs that it has to read. Stateless. */
+final class RestoreWindow {
     /** How many full backups the restore may try, if the nearest ones are damaged. */
     private static final int FULLS_TRIED = 7;
 
-    private Excerpt() {}
+    private RestoreWindow() {}
 
     /** Returns the last full backups before the target, and every segment that may lead from them to it. */
     static Catalog around(Target target, Catalog usable, Downloads downloads) throws IOException {
-        List<Omissions.SegmentRun> runs = downloads.directories().stream()
-                .flatMap(inventory -> inventory.omitted().segments().stream())
+        List<FoldedFiles.SegmentRun> runs = downloads.directories().stream()
+                .flatMap(inventory -> inventory.folded().segments().stream())
                 .filter(run -> usable.segments().stream()
                         .anyMatch(each -> each.file().equals(run.first().file())))
                 .toList();
@@ -45,7 +42,8 @@ final class Excerpt {
         if (runs.stream().allMatch(run -> early.test(run.last()))) {
             return new Catalog(fulls, usable.segments());
         }
-        // On either side, the nearest segment of each writer may still have records that the restore reads.
+        // Before and after the window, the nearest segment of each writer may still have records that the restore
+        // reads.
         Predicate<Segment> late = beyond(target, usable);
         Map<Writer, Segment> lastEarly = new HashMap<>();
         Map<Writer, Segment> firstLate = new HashMap<>();
@@ -65,13 +63,7 @@ final class Excerpt {
     }
 
     private static List<Full> starts(Target target, Catalog files) {
-        List<Full> fulls = new ArrayList<>(files.fulls());
-        if (target instanceof Target.AtRevision at) {
-            fulls.removeIf(full -> full.revision() > at.revision());
-        } else if (target instanceof Target.AtTime at) {
-            Optional<OptionalLong> line = files.startFor(at.time()).map(Full::line);
-            fulls.removeIf(full -> full.time().isAfter(at.time()) || !line.equals(Optional.of(full.line())));
-        }
+        List<Full> fulls = files.startsFor(target);
         return fulls.subList(Math.max(0, fulls.size() - FULLS_TRIED), fulls.size());
     }
 

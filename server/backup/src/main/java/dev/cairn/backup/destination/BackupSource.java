@@ -1,13 +1,11 @@
-package dev.cairn.backup.remote;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
-import dev.cairn.backup.archive.Branch;
-import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.archive.Catalog;
-import dev.cairn.backup.archive.Inventory;
-import dev.cairn.backup.archive.LegacyLayout;
 import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.remote.BackupBucket;
+import dev.cairn.backup.remote.Encryption;
 import dev.cairn.config.BucketUrl;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.storage.directory.BackupLink;
@@ -29,7 +27,11 @@ import org.jspecify.annotations.Nullable;
  * Messages name files by their path at that place, not by that of a download. Confined to one thread.
  */
 public final class BackupSource {
+    /** A cluster ID alone selects all its bootstraps. With this suffix it selects only the directory without one. */
+    private static final String NO_BOOTSTRAP_ID = '-' + BackupDirectory.hex(0);
+
     private final BackupBucket top;
+    private final ListingLimits limits;
     private final String topPlace;
     private final String place;
 
@@ -49,7 +51,7 @@ public final class BackupSource {
      * @param origin the earliest known directory of the cluster. The restored cluster gets a link to it.
      * @param notes sentences for the operator
      */
-    public record Found(PointInTime way, Branch branch, String fullBackup, String origin, List<String> notes) {}
+    public record Found(PointInTime point, Branch branch, String fullBackup, String origin, List<String> notes) {}
 
     /**
      * The highest revision and the latest time that the file names of some clusters show.
@@ -61,7 +63,7 @@ public final class BackupSource {
         static Reach of(List<Inventory> bootstraps) {
             Catalog files = bootstraps.stream().map(Inventory::files).reduce(Catalog.EMPTY, Catalog::and);
             List<BackupLink> links = bootstraps.stream()
-                    .flatMap(bootstrapId -> bootstrapId.links().stream())
+                    .flatMap(inventory -> inventory.links().stream())
                     .toList();
             return new Reach(
                     links.stream().mapToLong(BackupLink::revision).reduce(files.highestRevision(), Math::max),
@@ -71,7 +73,9 @@ public final class BackupSource {
         }
     }
 
-    private BackupSource(BackupBucket top, String topPlace, @Nullable Path local, @Nullable String named) {
+    private BackupSource(
+            BackupBucket top, ListingLimits limits, String topPlace, @Nullable Path local, @Nullable String named) {
+        this.limits = limits;
         this.top = top;
         this.topPlace = topPlace;
         this.place = named == null ? topPlace : topPlace + '/' + named;
@@ -80,11 +84,15 @@ public final class BackupSource {
     }
 
     public static BackupSource of(BackupBucket bucket) throws IOException {
+        return of(bucket, ListingLimits.DEFAULT);
+    }
+
+    public static BackupSource of(BackupBucket bucket, ListingLimits limits) throws IOException {
         boolean one = BackupDirectory.isBootstrapDirectory(bucket.url().name())
                 && bucket.bootstrapDirectories().isEmpty();
         BackupBucket top = one ? bucket.parent() : bucket;
         return new BackupSource(
-                top, top.url().toString(), null, one ? bucket.url().name() : null);
+                top, limits, top.url().toString(), null, one ? bucket.url().name() : null);
     }
 
     /** @param encryption the key, if the directory is a download of encrypted objects */
@@ -102,6 +110,7 @@ public final class BackupSource {
                 : absolute;
         return new BackupSource(
                 bucketAt(top, encryption),
+                ListingLimits.DEFAULT,
                 top.toString(),
                 encryption == null ? top : null,
                 top.equals(absolute) ? null : String.valueOf(absolute.getFileName()));
@@ -110,7 +119,7 @@ public final class BackupSource {
     /** Whether the path does not exist, but ends with a cluster ID that selects backups in its parent directory. */
     public static boolean isSelector(Path path) {
         String name = String.valueOf(path.getFileName());
-        return !Files.exists(path) && BackupDirectory.isClusterId(LegacyLayout.selectedBy(name));
+        return !Files.exists(path) && BackupDirectory.isClusterId(selectedBy(name));
     }
 
     private static BackupBucket bucketAt(Path directory, @Nullable Encryption encryption) {
@@ -126,30 +135,34 @@ public final class BackupSource {
      */
     public BranchChoice open(Path scratch, WorkProgress progress) throws IOException {
         Path root = local == null ? scratch : local;
-        List<BucketListing> found = new ArrayList<>();
+        List<Inventory> found = new ArrayList<>();
         if (named != null && !BackupDirectory.isClusterId(named)) {
-            found.add(list(root, LegacyLayout.selectedBy(named)));
+            found.add(list(root, selectedBy(named)));
         } else {
             String cluster = named == null ? "" : named;
             for (String name : top.bootstrapDirectories()) {
-                BucketListing listing = list(root, name);
+                Inventory inventory = list(root, name);
                 if (name.startsWith(cluster)
-                        || listing.all().links().stream()
+                        || inventory.links().stream()
                                 .anyMatch(link -> link.directory().startsWith(cluster))) {
-                    found.add(listing);
+                    found.add(inventory);
                 }
             }
         }
-        if (found.stream().allMatch(listing -> listing.all().files().fulls().isEmpty())) {
+        if (found.stream().allMatch(inventory -> inventory.files().fulls().isEmpty())) {
             throw new ArchiveException(place + " has no full backup");
         }
         return new BranchChoice(this, new Downloads(top, found, local == null, progress), root, progress);
     }
 
-    private BucketListing list(Path root, String name) throws IOException {
-        BucketListing listing = top.list(BackupDirectory.named(root, name));
-        listed.put(name, listing.all());
-        return listing;
+    /** Reads all names in a directory. No full backup is folded, because {@code backup list} shows them all. */
+    private Inventory list(Path root, String name) throws IOException {
+        InventoryBuilder builder = new InventoryBuilder(
+                BackupDirectory.named(root, name), new ListingLimits(Integer.MAX_VALUE, limits.segments()), true, null);
+        builder.read(top);
+        Inventory inventory = builder.build();
+        listed.put(name, inventory);
+        return inventory;
     }
 
     /**
@@ -163,7 +176,7 @@ public final class BackupSource {
                     ? List.of(named)
                     : top.bootstrapDirectories()) {
                 Inventory seen = listed.get(name);
-                all.add(seen == null ? list(Path.of("unread"), name).all() : seen);
+                all.add(seen == null ? list(Path.of("unread"), name) : seen);
             }
             return Reach.of(all);
         } catch (IOException e) {
@@ -203,6 +216,11 @@ public final class BackupSource {
 
     /** The command-line argument that selects only this directory. */
     String placeOf(String directory) {
-        return topPlace + '/' + LegacyLayout.selectorOf(directory);
+        return topPlace + '/' + directory + (BackupDirectory.isClusterId(directory) ? NO_BOOTSTRAP_ID : "");
+    }
+
+    /** The name of the directory that the last part of a place selects. No bootstrap has the ID 0. */
+    private static String selectedBy(String selector) {
+        return selector.replaceFirst(NO_BOOTSTRAP_ID + "$", "");
     }
 }

@@ -1,7 +1,14 @@
-package dev.cairn.backup.archive;
+package dev.cairn.backup.destination;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.backup.archive.ArchiveException;
+import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.backup.archive.Catalog;
+import dev.cairn.backup.archive.Group;
+import dev.cairn.backup.archive.Marker;
+import dev.cairn.backup.archive.PointInTime;
+import dev.cairn.backup.archive.SegmentReader;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import dev.cairn.storage.snapshot.DatabaseFile;
@@ -17,10 +24,10 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * Refuses a restore that would mix the files of two clusters in the {@link LegacyLayout}. Those files name neither a
- * bootstrap nor a timeline, so only markers and their content tell the clusters apart. Confined to one thread.
+ * Refuses a restore that would mix the legacy files of two clusters. Those files name neither a bootstrap nor a
+ * timeline, so only markers and their content tell the clusters apart. Confined to one thread.
  */
-public final class LegacyChecks {
+final class LegacyChecks {
     private static final int ROWS_MAX = 256;
 
     private final History history;
@@ -29,8 +36,7 @@ public final class LegacyChecks {
     private final UnaryOperator<String> placeOf;
 
     /** @param placeOf returns the command-line argument that selects the directory of a name */
-    public LegacyChecks(
-            History history, PointInTime.Fetcher fetcher, WorkProgress progress, UnaryOperator<String> placeOf) {
+    LegacyChecks(History history, PointInTime.Fetcher fetcher, WorkProgress progress, UnaryOperator<String> placeOf) {
         this.history = history;
         this.fetcher = fetcher;
         this.progress = progress;
@@ -38,15 +44,15 @@ public final class LegacyChecks {
     }
 
     /** Refuses files that contain the lines of a cluster and of its copy. */
-    public void refuseLineConflicts(Branch branch, Catalog files) throws ArchiveException {
-        List<Marker.Conflict> conflicts = history.legacy().lineConflicts(files);
+    void refuseLineConflicts(Branch branch, Catalog files) throws ArchiveException {
+        List<Marker.Conflict> conflicts = history.lineConflicts(files);
         if (conflicts.isEmpty()) {
             return;
         }
         StringBuilder text = new StringBuilder(
                 placeOf.apply(branch.directory()) + " has backups of a cluster and of its copy; specify one of them:");
         for (long line : List.of(conflicts.get(0).timeline(), conflicts.get(0).other())) {
-            Catalog own = LegacyLayout.line(branch, line);
+            Catalog own = branch.line(line);
             text.append("\n  --branch=" + BackupDirectory.hex(line) + "  from "
                     + own.fulls().get(0).time() + " to about " + own.newest() + ", revisions " + own.lowestRevision()
                     + " to at least " + own.highestRevision());
@@ -61,13 +67,13 @@ public final class LegacyChecks {
      * @param place what the operator has named
      * @param home the directory of the point's full backup
      */
-    public void refuseIfTwin(String place, List<Inventory> directories, Inventory home, Catalog files, PointInTime way)
+    void refuseIfTwin(String place, List<Inventory> directories, Inventory home, Catalog files, PointInTime point)
             throws IOException {
         for (Inventory other : directories) {
             Path path = other.directory().path();
             if (!other.equals(home)
                     && BackupDirectory.isClusterId(other.directory().name())
-                    && !agrees(files.among(file -> file.startsWith(path)), way)) {
+                    && !agrees(files.among(file -> file.startsWith(path)), point)) {
                 throw new ArchiveException(place + " has backups of 2 clusters; specify one of them:\n  "
                         + placeOf.apply(other.directory().name()) + "\n  "
                         + placeOf.apply(home.directory().name()));
@@ -79,7 +85,7 @@ public final class LegacyChecks {
      * Whether a segment that does not continue a full backup of this directory is no sign of a newer state. Earlier
      * releases could leave the first segment of an unused line beside their full backups.
      */
-    public static boolean mayBeUnused(Segment segment, BackupDirectory directory) {
+    static boolean mayBeUnused(Segment segment, BackupDirectory directory) {
         return segment.isLegacy() && segment.file().startsWith(directory.path());
     }
 
@@ -87,9 +93,9 @@ public final class LegacyChecks {
      * Compares the archive's last rows, at most {@link #ROWS_MAX}, with the point in time. Returns false only if both
      * have a row of the same revision and the rows differ.
      */
-    private boolean agrees(Catalog archive, PointInTime way) throws IOException {
+    private boolean agrees(Catalog archive, PointInTime point) throws IOException {
         List<Segment> before = archive.segments().stream()
-                .filter(segment -> segment.after() < way.revision())
+                .filter(segment -> segment.after() < point.revision())
                 .toList();
         Deque<RevisionTail.Row> last = new ArrayDeque<>();
         // The last segments of an idle cluster have no rows.
@@ -108,8 +114,8 @@ public final class LegacyChecks {
             return true;
         }
         boolean[] same = {true};
-        try (DatabaseFile full = DatabaseFile.open(way.full().file(), true, progress)) {
-            way.from(full).visit(new TableSource.Visitor() {
+        try (DatabaseFile full = DatabaseFile.open(point.full().file(), true, progress)) {
+            point.from(full).visit(new TableSource.Visitor() {
                 private boolean inKeys;
 
                 @Override

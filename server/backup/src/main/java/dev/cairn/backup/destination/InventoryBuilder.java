@@ -1,12 +1,18 @@
-package dev.cairn.backup.archive;
+package dev.cairn.backup.destination;
 
+import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.BackupDirectory.Writer;
-import dev.cairn.backup.archive.Extremes.Item;
-import dev.cairn.backup.archive.Omissions.FullRun;
-import dev.cairn.backup.archive.Omissions.SegmentRun;
+import dev.cairn.backup.archive.Catalog;
+import dev.cairn.backup.archive.Marker;
+import dev.cairn.backup.archive.Position;
+import dev.cairn.backup.destination.Extremes.Item;
+import dev.cairn.backup.destination.FoldedFiles.FullRun;
+import dev.cairn.backup.destination.FoldedFiles.SegmentRun;
+import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.storage.directory.BackupLink;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,8 +30,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the names in the directory of a bootstrap, in memory that does not depend on their number. Confined to one
- * thread at a time.
+ * Builds an {@link Inventory} from names, in memory that does not depend on their number. Confined to one thread at a
+ * time.
  *
  * <pre>
  * oldest files           runs                                    newest files
@@ -37,18 +43,12 @@ import org.jspecify.annotations.Nullable;
  * first and the last file remain. That is all that {@link History} needs to find branches, and {@link Catalog} to find
  * gaps. So memory grows only with the elections and gaps in the retained history.
  */
-public final class Outline {
-    /** How many of the newest files are kept one by one. A third as many of the oldest ones are kept too. */
-    public record Limits(int fulls, int segments) {
-        /** With the default flags, a destination has 7 full backups and 2,520 segments, so nothing is folded. */
-        public static final Limits DEFAULT = new Limits(300, 3000);
-    }
-
-    /** Only files of one writer and one form share a run. */
+final class InventoryBuilder {
+    /** Files share a run only if they have the same writer, and are all encrypted or all unencrypted. */
     private record Series(Writer writer, boolean usable) {}
 
     private final BackupDirectory directory;
-    private final Limits limits;
+    private final ListingLimits limits;
     private final boolean sorted;
     private final @Nullable Branch own;
     private final Extremes<Full> fulls;
@@ -60,17 +60,19 @@ public final class Outline {
 
     private final Set<Marker> markers = new HashSet<>();
     private final Set<BackupLink> links = new HashSet<>();
-    private @Nullable Full unread;
 
-    /** While the newest files are listed again: the outline that knows the older ones. */
-    private @Nullable Outline previous;
+    /** The segments that precede this full backup are skipped; null if none are. */
+    private @Nullable Full skippedBefore;
+
+    /** While the newest files are listed again: the builder that knows the older ones. */
+    private @Nullable InventoryBuilder previous;
 
     /**
      * @param sorted whether names are added in their order. Only then does a gap end a run, because in a random order
      *     most names would seem to follow a gap.
      * @param own only files of this branch count as the oldest, because no others expire; null for all files
      */
-    public Outline(BackupDirectory directory, Limits limits, boolean sorted, @Nullable Branch own) {
+    InventoryBuilder(BackupDirectory directory, ListingLimits limits, boolean sorted, @Nullable Branch own) {
         this.directory = directory;
         this.limits = limits;
         this.sorted = sorted;
@@ -93,16 +95,16 @@ public final class Outline {
         return end == null ? new Position(0, segment.after()) : end;
     }
 
-    public BackupDirectory directory() {
+    BackupDirectory directory() {
         return directory;
     }
 
     /**
-     * Adds a file, unless its name is not one of ours.
+     * Adds a file, unless its name is not that of a backup, a marker or a link.
      *
      * @param level the directory of the full backups, or that of the segments
      */
-    public void add(Path level, String name, boolean usable, long bytes) {
+    void add(Path level, String name, boolean usable, long bytes) {
         if (level.equals(directory.path())) {
             Full full = directory.fullNamed(name);
             if (full != null) {
@@ -114,7 +116,7 @@ public final class Outline {
         if (segment == null) {
             Optional.ofNullable(Marker.parse(name)).ifPresent(markers::add);
             Optional.ofNullable(BackupLink.parse(name)).ifPresent(links::add);
-        } else if (unread == null || !segment.precedes(unread)) {
+        } else if (skippedBefore == null || !segment.precedes(skippedBefore)) {
             add(new Item<>(segment, usable, bytes), segments, previous == null ? null : previous.segments);
         }
     }
@@ -126,12 +128,12 @@ public final class Outline {
     }
 
     /** Adds a file that this member has just written. */
-    public void add(Path file, long bytes) {
+    void add(Path file, long bytes) {
         add(Objects.requireNonNull(file.getParent()), String.valueOf(file.getFileName()), true, bytes);
     }
 
     /** Forgets a file that is not part of a run. */
-    public void remove(Path file, boolean usable) {
+    void remove(Path file, boolean usable) {
         String name = String.valueOf(file.getFileName());
         Optional.ofNullable(directory.fullNamed(name)).ifPresent(full -> fulls.remove(full, usable));
         Optional.ofNullable(directory.segmentNamed(name)).ifPresent(segment -> segments.remove(segment, usable));
@@ -173,44 +175,67 @@ public final class Outline {
     }
 
     /** Leaves out the segments that precede this full backup. Call it before any segment is added. */
-    public void skipSegmentsBefore(Full full) {
-        unread = full;
+    void skipSegmentsBefore(Full full) {
+        skippedBefore = full;
     }
 
     /**
      * Returns a copy without the newest files, markers and links, which are then listed into it again. It ignores older
-     * files until {@link #endRefresh}. This outline stays as it is, in case the listing fails.
+     * files until {@link #endRefresh}. This builder stays as it is, in case the listing fails.
      */
-    public Outline beginRefresh() {
-        Outline copy = new Outline(directory, limits, sorted, own);
+    InventoryBuilder beginRefresh() {
+        InventoryBuilder copy = new InventoryBuilder(directory, limits, sorted, own);
         copy.fulls.inherit(fulls);
         copy.segments.inherit(segments);
         copy.fullRuns.putAll(fullRuns);
         segmentRuns.forEach((series, runs) -> copy.segmentRuns.put(series, new TreeMap<>(runs)));
-        copy.unread = unread;
+        copy.skippedBefore = skippedBefore;
         copy.previous = this;
         return copy;
     }
 
     /** Returns false if recent files have vanished, so that the older ones, which were not listed, are in doubt too. */
-    public boolean endRefresh() {
-        Outline before = Objects.requireNonNull(previous);
+    boolean endRefresh() {
+        InventoryBuilder before = Objects.requireNonNull(previous);
         previous = null;
         return !before.hasOldFiles() || !(fulls.lacksAnyOf(before.fulls) || segments.lacksAnyOf(before.segments));
     }
 
     /** Whether there are files that a refresh does not list. */
-    public boolean hasOldFiles() {
-        return unread != null || fulls.floor() != null || segments.floor() != null;
+    boolean hasOldFiles() {
+        return skippedBefore != null || fulls.floor() != null || segments.floor() != null;
     }
 
-    /** Whether retention needs a new listing of all names: there was none, or its oldest files are nearly used up. */
-    public boolean needsFullListing() {
-        return unread != null || fulls.isDepleted() || segments.isDepleted();
+    /** Whether retention needs a new scan of all names: there was none, or its oldest files are nearly used up. */
+    boolean needsScan() {
+        return skippedBefore != null || fulls.isDepleted() || segments.isDepleted();
     }
 
-    /** Where a sorted listing that has reached this name goes on. It skips names that {@link #add} would ignore. */
-    public String resumeAfter(Path level, String name) {
+    /** Adds all objects of the directory. */
+    void read(BackupBucket bucket) throws IOException {
+        readLevel(bucket, directory.path(), "");
+        readLevel(bucket, directory.archive(), "");
+    }
+
+    /** Adds the objects of one level whose names sort after this one. */
+    void readLevel(BackupBucket bucket, Path level, String after) throws IOException {
+        String next = after;
+        while (next != null) {
+            next = readPage(bucket, level, next);
+        }
+    }
+
+    /** Adds one page of objects. Returns the name after which the next page begins; null at the end. */
+    @Nullable
+    String readPage(BackupBucket bucket, Path level, String after) throws IOException {
+        return bucket.page(
+                directory.relative(level) + '/',
+                resumeAfter(level, after),
+                (name, usable, bytes) -> add(level, name, usable, bytes));
+    }
+
+    /** Where a sorted listing that has reached this name continues. It skips names that {@link #add} would ignore. */
+    private String resumeAfter(Path level, String name) {
         if (level.equals(directory.path())) {
             return previous == null || previous.fulls.floor() == null
                     ? name
@@ -220,7 +245,7 @@ public final class Outline {
         if (floor != null) {
             return skipTo(floor.after(), floor.created(), name);
         }
-        return unread == null ? name : skipTo(unread.revision(), unread.begunMillis(), name);
+        return skippedBefore == null ? name : skipTo(skippedBefore.revision(), skippedBefore.begunMillis(), name);
     }
 
     private String beforeNewestFulls() {
@@ -231,8 +256,7 @@ public final class Outline {
     }
 
     private String skipTo(long after, long created, String name) {
-        // All segments of an idle cluster begin at one revision. They sort by their writer, and only then by their
-        // time.
+        // All segments of an idle cluster begin at one revision. They sort by writer, and only then by time.
         Segment reached = directory.segmentNamed(name.replaceFirst("\\.log.*", ".log"));
         return later(
                 name,
@@ -245,7 +269,7 @@ public final class Outline {
         return one.compareTo(other) > 0 ? one : other;
     }
 
-    public BucketListing listing() {
+    Inventory build() {
         List<SegmentRun> runs = segmentRuns.values().stream()
                 .flatMap(each -> each.values().stream())
                 .toList();
@@ -262,12 +286,12 @@ public final class Outline {
                                         run.bounds().stream().map(segment -> new Item<>(segment, run.usable(), 0))))
                 .toList();
         Map<Path, Long> bytes = new HashMap<>();
-        Set<Path> other = new HashSet<>();
+        Set<Path> unusable = new HashSet<>();
         BiConsumer<Path, Item<?>> classify = (file, item) -> {
             if (item.usable()) {
                 bytes.put(file, item.bytes());
             } else {
-                other.add(file);
+                unusable.add(file);
             }
         };
         listedFulls.forEach(item -> classify.accept(item.file().file(), item));
@@ -275,7 +299,7 @@ public final class Outline {
         Catalog files = new Catalog(
                 listedFulls.stream().map(Item::file).toList(),
                 listedSegments.stream().map(Item::file).toList());
-        Omissions omitted = new Omissions(runs, List.copyOf(fullRuns.values()), unread);
-        return new BucketListing(new Inventory(directory, files, markers, links, omitted), bytes, other);
+        FoldedFiles folded = new FoldedFiles(runs, List.copyOf(fullRuns.values()), skippedBefore);
+        return new Inventory(directory, files, markers, links, bytes, unusable, folded);
     }
 }

@@ -10,14 +10,14 @@ import java.util.function.LongSupplier;
 
 /** Tells how much may still be written to a backup directory. Thread-safe; blocks if the file system hangs. */
 @FunctionalInterface
-public interface BackupRoom {
+public interface FreeSpace {
     /** The space that is reserved for the WAL, which allocates segments in advance and keeps old ones for a while. */
     long LOG_BYTES = 512L << 20;
 
     /** The free bytes that backups may use; {@link Long#MAX_VALUE} if that is unknown. */
     long freeBytes(Path directory);
 
-    /** @throws FileSystemException when the directory has no room for these bytes */
+    /** @throws FileSystemException when the directory has too little space for these bytes */
     default void require(Path directory, long bytes) throws FileSystemException {
         if (freeBytes(directory) < bytes) {
             throw new FileSystemException(directory.toString(), null, "no space left for backups");
@@ -25,13 +25,13 @@ public interface BackupRoom {
     }
 
     /**
-     * The room for backups on a member's machine. A member stops when its own disk is full. So if the backups share
+     * The space for backups on a member's machine. A member stops when its own disk is full. So if the backups share
      * that disk, they leave free what the WAL and the store may still need, but at most a quarter of the disk.
      *
      * @param memberDirectories the directories of the store and the WAL
      * @param growth returns by how many bytes the store may still grow
      */
-    static BackupRoom beside(List<Path> memberDirectories, LongSupplier growth) {
+    static FreeSpace reservingFor(List<Path> memberDirectories, LongSupplier growth) {
         return directory -> {
             if (!directory.getFileSystem().equals(FileSystems.getDefault())) {
                 return Long.MAX_VALUE;

@@ -1,14 +1,14 @@
-package dev.cairn.backup.remote;
+package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.BackupDirectory.Writer;
-import dev.cairn.backup.archive.BucketListing;
 import dev.cairn.backup.archive.Catalog;
-import dev.cairn.backup.archive.Inventory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Position;
+import dev.cairn.backup.archive.Target;
+import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,14 +18,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the files of some bootstraps readable, by downloading and decrypting them on demand. Confined to one thread.
  */
 final class Downloads implements PointInTime.Fetcher {
     private final BackupBucket bucket;
-    private final List<BucketListing> listings;
+    private final List<Inventory> directories;
     private final boolean remote;
     private final WorkProgress progress;
     private final Map<Path, String> damaged = new HashMap<>();
@@ -33,9 +32,9 @@ final class Downloads implements PointInTime.Fetcher {
     private long done;
 
     /** @param remote false if the files can be read where they are */
-    Downloads(BackupBucket bucket, List<BucketListing> listings, boolean remote, WorkProgress progress) {
+    Downloads(BackupBucket bucket, List<Inventory> directories, boolean remote, WorkProgress progress) {
         this.bucket = bucket;
-        this.listings = List.copyOf(listings);
+        this.directories = List.copyOf(directories);
         this.remote = remote;
         this.progress = progress;
     }
@@ -45,7 +44,7 @@ final class Downloads implements PointInTime.Fetcher {
     }
 
     List<Inventory> directories() {
-        return listings.stream().map(BucketListing::all).toList();
+        return directories;
     }
 
     /**
@@ -57,8 +56,8 @@ final class Downloads implements PointInTime.Fetcher {
      * @throws ArchiveException when no full backup is usable, or the newest state is wanted and is not usable
      */
     Catalog usable(Catalog files, boolean toNewest, String place) throws ArchiveException {
-        Catalog usable = files.among(file -> listingOf(file) != null);
-        Catalog other = files.among(file -> listingOf(file) == null);
+        Catalog usable = files.among(file -> isUsable(file));
+        Catalog other = files.among(file -> !isUsable(file));
         int order = Long.compare(other.highestRevision(), usable.highestRevision());
         boolean newer = order > 0 || (order == 0 && other.newest().isAfter(usable.newest()));
         if (usable.fulls().isEmpty() ? !other.fulls().isEmpty() : newer && toNewest) {
@@ -67,11 +66,13 @@ final class Downloads implements PointInTime.Fetcher {
         return usable;
     }
 
-    private @Nullable BucketListing listingOf(Path file) {
-        return listings.stream()
-                .filter(listing -> listing.bytes().containsKey(file))
-                .findAny()
-                .orElse(null);
+    private boolean isUsable(Path file) {
+        return directories.stream().anyMatch(inventory -> inventory.bytes().containsKey(file));
+    }
+
+    /** Calls {@link PointInTime#find} with these usable files, and with the folded segments that it may need. */
+    PointInTime find(Path place, Catalog usable, Target target, boolean withoutHash) throws IOException {
+        return PointInTime.find(place, RestoreWindow.around(target, usable, this), this, target, withoutHash, progress);
     }
 
     /** Receives segments. */
@@ -81,7 +82,7 @@ final class Downloads implements PointInTime.Fetcher {
     }
 
     /**
-     * Visits these usable segments, and those that the listings have omitted between them. Within a directory, the
+     * Visits these usable segments, and the folded ones between them. Within a directory, the
      * segments of each writer come in order.
      */
     void forEachSegment(Catalog usable, SegmentVisitor visitor) throws IOException {
@@ -89,7 +90,7 @@ final class Downloads implements PointInTime.Fetcher {
             BackupDirectory directory = inventory.directory();
             List<Segment> listed =
                     usable.among(file -> file.startsWith(directory.path())).segments();
-            if (listed.isEmpty() || inventory.omitted().isEmpty()) {
+            if (listed.isEmpty() || inventory.folded().isEmpty()) {
                 for (Segment segment : listed) {
                     visitor.visit(segment);
                 }
@@ -97,8 +98,8 @@ final class Downloads implements PointInTime.Fetcher {
             }
             Map<Writer, Position> limits = new HashMap<>();
             listed.forEach(segment -> limits.put(segment.writer(), segment.limit()));
-            bucket.forEach(directory.relative(directory.archive()) + '/', (name, isUsable, bytes) -> {
-                Segment segment = isUsable ? directory.segmentNamed(name) : null;
+            bucket.forEach(directory.relative(directory.archive()) + '/', (name, readable, bytes) -> {
+                Segment segment = readable ? directory.segmentNamed(name) : null;
                 Position limit = segment == null ? null : limits.get(segment.writer());
                 if (segment != null && limit != null && segment.after() <= limit.revision()) {
                     visitor.visit(segment.limitedTo(limit));
@@ -116,13 +117,13 @@ final class Downloads implements PointInTime.Fetcher {
         if (!remote || present.contains(file)) {
             return;
         }
-        BucketListing listing = listings.stream()
-                .filter(each -> file.startsWith(each.all().directory().path()))
+        Inventory inventory = directories.stream()
+                .filter(each -> file.startsWith(each.directory().path()))
                 .findAny()
                 .orElseThrow();
-        BackupDirectory directory = listing.all().directory();
+        BackupDirectory directory = inventory.directory();
         directory.prepare();
-        long all = listing.bytes().getOrDefault(file, 0L);
+        long all = inventory.bytes().getOrDefault(file, 0L);
         done = 0;
         try {
             bucket.download(directory.relative(file), file, bytes -> {
@@ -137,7 +138,7 @@ final class Downloads implements PointInTime.Fetcher {
         }
     }
 
-    /** Deletes all downloads, to make room. They are downloaded again if they are needed. */
+    /** Deletes all downloads, to free their space. They are downloaded again if they are needed. */
     void release() throws IOException {
         for (Path file : present) {
             Files.deleteIfExists(file);
