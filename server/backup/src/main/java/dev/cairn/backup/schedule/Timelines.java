@@ -173,8 +173,10 @@ public final class Timelines {
     void learn(BackupHistory history, long termMax) {
         synchronized (byTerm) {
             for (BackupHistory.Timeline reported : history.getTimelinesList()) {
-                Position end = new Position(Math.max(0, reported.getEndIndex()), Math.max(0, reported.getEndRevision()));
-                Timeline known = byTerm.getOrDefault(reported.getTerm(), new Timeline(reported.getTerm(), reported.getId(), end));
+                Position end =
+                        new Position(Math.max(0, reported.getEndIndex()), Math.max(0, reported.getEndRevision()));
+                Timeline known = byTerm.getOrDefault(
+                        reported.getTerm(), new Timeline(reported.getTerm(), reported.getId(), end));
                 if (reported.getTerm() > 0
                         && reported.getTerm() <= termMax
                         && reported.getId() != 0

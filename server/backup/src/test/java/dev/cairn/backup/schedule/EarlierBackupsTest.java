@@ -56,8 +56,7 @@ class EarlierBackupsTest {
         Path to = top.resolve("all").resolve(directory);
         Files.createDirectories(to.resolve("archive"));
         try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.filter(
-                            path -> path.toString().matches(".*\\.(db|log)"))
+            for (Path file : files.filter(path -> path.toString().matches(".*\\.(db|log)"))
                     .toList()) {
                 Files.move(file, to.resolve(from.relativize(file).toString().replace("-t", "-")));
             }
