@@ -4,8 +4,8 @@ import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource;
-import dev.cairn.backup.remote.BranchChoice;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.destination.BranchChoice;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class Backups {
     }
 
     public PointInTime find(Target target) throws IOException {
-        return open().find(target, OptionalLong.empty(), false).way();
+        return open().find(target, OptionalLong.empty(), false).point();
     }
 
     private Optional<Full> full(long revision) throws IOException {
