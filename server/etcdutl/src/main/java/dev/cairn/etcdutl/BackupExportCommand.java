@@ -3,7 +3,7 @@ package dev.cairn.etcdutl;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.backup.remote.BackupSource;
+import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.files.RegularFiles;
@@ -75,8 +75,9 @@ final class BackupExportCommand implements Callable<Integer> {
         BackupSource backups = options.backups();
         long first = firstRevision.isPresent() ? firstRevision.get() : PointSource.firstRevision(backups);
         PrintWriter err = spec.commandLine().getErr();
-        Path part = directory.resolve(
-                file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
+        Path part = Files.createTempFile(directory, file.getFileName() + ".", ".part");
+        // Only the unique name is needed. DatabaseWriter creates the file, and fails if it exists.
+        Files.delete(part);
         Path scratch = options.scratchIn(directory);
         PointSource source;
         try (ProgressLine progress = new ProgressLine(err)) {
