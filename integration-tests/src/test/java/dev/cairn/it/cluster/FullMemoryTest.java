@@ -17,6 +17,7 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
+import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.HashKVRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
@@ -306,7 +307,9 @@ class FullMemoryTest {
                 client.put("k" + i + "x".repeat(200_000), "v");
             }
 
-            assertThat(client.delete("k", "l").getDeleted()).isEqualTo(300);
+            // A repeated attempt would find nothing to delete.
+            var all = DeleteRangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l"));
+            assertThat(client.kv().deleteRange(all.build()).getDeleted()).isEqualTo(300);
             assertServes(server, client);
         }
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * thread, so it does not suit tests with {@code @MostlyWaits}.
  *
  * <p>A test needs a server of its own if it stops the server, enables authentication, or depends on absolute revisions
- * or metrics.
+ * or metrics. The history stays, so a test that watches or reads the past needs keys of its own.
  */
 public final class SharedServer implements AfterEachCallback, AfterAllCallback {
     private @Nullable ServerProcess process;

@@ -42,11 +42,11 @@ class GatewayTest {
         try (ProxyProcess gateway =
                 gateway("--endpoints=http://" + SHARED.process().target())) {
             Command watch = Command.start(List.of(
-                    Programs.real("etcdctl").toString(), "--endpoints=" + gateway.target(), "watch", "a", "--rev=1"));
+                    Programs.real("etcdctl").toString(), "--endpoints=" + gateway.target(), "watch", "w", "--rev=1"));
 
-            assertThat(gateway.etcdctl("put", "a", "1").success()).isEqualTo("OK\n");
-            assertThat(gateway.etcdctl("get", "a").success()).isEqualTo("a\n1\n");
-            assertThat(watch.awaitLines(3, LIMIT)).isEqualTo("PUT\na\n1\n");
+            assertThat(gateway.etcdctl("put", "w", "1").success()).isEqualTo("OK\n");
+            assertThat(gateway.etcdctl("get", "w").success()).isEqualTo("w\n1\n");
+            assertThat(watch.awaitLines(3, LIMIT)).isEqualTo("PUT\nw\n1\n");
             watch.kill();
         }
     }
