@@ -15,6 +15,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.cairn.failpoint.FailPoint;
+import java.net.URLDecoder;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -45,7 +46,8 @@ class ModuleBordersTest {
             lease: mvcc
             watch: mvcc
             auth: mvcc
-            http2:
+            serving:
+            http2: serving
             config:
             telemetry: config
             transport: config http2
@@ -303,10 +305,10 @@ class ModuleBordersTest {
     void shouldKeepHttp2Alone() {
         noClasses()
                 .that()
-                .resideInAPackage("dev.cairn.http2..")
+                .resideInAnyPackage("dev.cairn.http2..", "dev.cairn.serving..")
                 .should()
                 .dependOnClassesThat(resideInAnyPackage("dev.cairn..")
-                        .and(not(resideInAnyPackage("dev.cairn.http2..", "dev.cairn.memory.."))))
+                        .and(not(resideInAnyPackage("dev.cairn.http2..", "dev.cairn.serving..", "dev.cairn.memory.."))))
                 .because("grpc-java's may stand in its place")
                 .check(CLASSES);
     }
@@ -329,6 +331,7 @@ class ModuleBordersTest {
                                 "java.time..",
                                 "java.util..")
                         .or(ANNOTATIONS)
+                        .or(JavaClass.Predicates.type(URLDecoder.class))
                         .or(DescribedPredicate.describe("arrays", JavaClass::isArray))
                         .or(DescribedPredicate.describe("primitives", JavaClass::isPrimitive)))
                 .because("its store may be anything that speaks v3, a fake one in tests")

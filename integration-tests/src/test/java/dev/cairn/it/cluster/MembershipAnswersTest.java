@@ -124,7 +124,8 @@ class MembershipAnswersTest {
             var move = MoveLeaderRequest.newBuilder();
             return List.of(
                     before + " listed",
-                    outcome(() -> calls.memberAdd(learner.build())),
+                    outcome(() -> calls.memberAdd(
+                            learner.setPeerURLs(0, member.peerUrl()).build())),
                     outcome(() -> calls.memberUpdate(update.build())),
                     outcome(() -> calls.memberPromote(promote.setID(id).build())),
                     outcome(() -> calls.memberPromote(promote.setID(self).build())),

@@ -66,7 +66,9 @@ class WireContractTest {
         missing.removeAll(actual);
         assertThat(missing).as("in etcd, not here").isEmpty();
         actual.removeAll(expected);
-        assertThat(actual).as("here, not in etcd").isEmpty();
+        assertThat(actual)
+                .as("here, and in etcd only from 3.8 on")
+                .containsExactly("field\tetcdserverpb.ResponseHeader\tleader_id\t5\tuint64\toptional\t-\t-");
     }
 
     /**

@@ -27,7 +27,7 @@ public enum FindingKind {
             "Critical: a member ignores a peer that is of another bootstrap, or knows it by another data directory.",
             Runbook.LOST_QUORUM,
             "Delete no directory: the refused member may have the only copy of the data. Stop all members, and compare"
-                    + " them as docs/concepts/recovery.md#bootstrapId-ids says."),
+                    + " them as docs/concepts/recovery.md#bootstrap-ids says."),
     DIFFERENT_MEMBERSHIPS(
             "Critical: members that are up to date list different IDs, learners or peer URLs.",
             Runbook.REPLACE_A_MEMBER,
