@@ -90,7 +90,7 @@ final class Operator {
         }
         if (hasUntrimmedMember() && simulation.anyLeader() != null) {
             apply(Remedy.TRIM, () -> set.resize(set.size(), () -> {}));
-        } else if (hasUntrimmedMember() || awaitsWitness() || hasStoppedAllWithData()) {
+        } else if (hasUntrimmedMember() || awaitsFormerPeer() || hasStoppedAllWithData()) {
             apply(Remedy.GROW_AGAIN, () -> set.resize(set.machines().size(), () -> {}));
         }
     }
@@ -107,8 +107,10 @@ final class Operator {
                                 && !world.clusters().serving().isRemoved(member.id()));
     }
 
-    private boolean awaitsWitness() {
-        return set.listed().stream().map(SimMember::supervision).anyMatch(main -> main != null && main.awaitsWitness());
+    private boolean awaitsFormerPeer() {
+        return set.listed().stream()
+                .map(SimMember::supervision)
+                .anyMatch(main -> main != null && main.awaitsFormerPeer());
     }
 
     /** The list was shortened while its remaining machines were empty, and they still wait for the stopped ones. */

@@ -181,7 +181,7 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
     }
 
     /** Whether the member bootstraps no cluster because a member of an earlier list may have done so. */
-    boolean awaitsWitness() {
+    boolean awaitsFormerPeer() {
         return listening && waitingFor().contains("earlier --initial-cluster");
     }
 

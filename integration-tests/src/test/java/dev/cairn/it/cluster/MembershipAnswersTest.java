@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Goal: each call about the membership gets the answer that etcd gives, at each member and each size of the cluster,
- * and a removed member exits as etcd does. Method: both clusters shrink to one member. The pauses of writes are printed.
+ * and a removed member exits as etcd does. Method: both clusters shrink to one member. The pauses of writes are
+ * printed.
  */
 @Timeout(600)
 class MembershipAnswersTest {

@@ -101,6 +101,11 @@ class LargeResponsesTest {
             if (response.status() == Status.Code.OK) {
                 return response.bytes();
             }
+            if (request instanceof SnapshotRequest) {
+                // Each snapshot but the first needs memory for responses, and is refused without it.
+                assertThat(response.text()).contains("too many requests");
+                return REJECTED;
+            }
             assertThat(response.status()).as(response.text()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
             assertThat(response.text()).contains("a quarter of the heap");
             return REJECTED;

@@ -201,8 +201,8 @@ final class OutboundFrames {
     }
 
     /**
-     * Whether this side may have reset the stream. Frames that were on their way then get no answer (RFC 9113, 5.1). One
-     * number stands for all such streams, because the RFC permits discarding the frames of any closed stream.
+     * Whether this side may have reset the stream. Frames that were on their way then get no answer (RFC 9113, 5.1).
+     * One number stands for all such streams, because the RFC permits discarding the frames of any closed stream.
      */
     boolean mayHaveReset(int id) {
         return id <= highestReset;

@@ -74,7 +74,7 @@ public final class ListedPeers implements AutoCloseable {
     public boolean awaitEmpty(Duration limit, PrintWriter err) throws IOException, InterruptedException {
         Waiting waiting = new Waiting(limit, err);
         while (true) {
-            PresenceRound.Outcome outcome = survey();
+            PresenceRound.Outcome outcome = round();
             if (outcome.peerRuns() || outcome.verdict() == PresenceRound.Verdict.BOOTSTRAP) {
                 emptyNanos = System.nanoTime();
                 return !outcome.peerRuns();
@@ -93,10 +93,10 @@ public final class ListedPeers implements AutoCloseable {
     }
 
     /** Each question has a time limit. */
-    private PresenceRound.Outcome survey() throws InterruptedException {
-        PresenceRound survey = new PresenceRound(plan, transport);
+    private PresenceRound.Outcome round() throws InterruptedException {
+        PresenceRound round = new PresenceRound(plan, transport);
         while (true) {
-            PresenceRound.Outcome outcome = survey.advance();
+            PresenceRound.Outcome outcome = round.advance();
             if (outcome != null) {
                 return outcome;
             }

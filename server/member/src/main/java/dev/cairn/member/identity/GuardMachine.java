@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * the two lists show that                                      verdict           the peer counts as
  * this member is Refused, or the peer has this member's ID     IGNORED
- * the peer is of another bootstrap                              OTHER_BOOTSTRAP    foreign; as below if it has another
- * ID the peer knows this member by another directory              OWN_ID_DIFFERS    having another ID
+ * the peer is of another bootstrap                             OTHER_BOOTSTRAP   foreign; as below if its ID differs
+ * the peer knows this member by another directory              OWN_ID_DIFFERS    having another ID
  * this member knows the peer by another directory              PEER_ID_DIFFERS
  * nothing is in conflict                                       ADMITTED
  * </pre>

@@ -15,13 +15,13 @@ import java.util.stream.Stream;
  * from the same flags. Immutable.
  *
  * @param members the members of {@code --initial-cluster}, including {@code self}
- * @param witnesses members of earlier lists that must be empty too
+ * @param formerPeers members of earlier lists that must be empty too
  * @param allowed false with {@code --initial-cluster-state=existing}
  */
-public record BootstrapPlan(Member self, List<Member> members, List<Member> witnesses, boolean allowed) {
+public record BootstrapPlan(Member self, List<Member> members, List<Member> formerPeers, boolean allowed) {
     public BootstrapPlan {
         members = List.copyOf(members);
-        witnesses = List.copyOf(witnesses);
+        formerPeers = List.copyOf(formerPeers);
     }
 
     /** @throws StartException if {@code --initial-cluster} does not list this member with its peer URLs */
@@ -54,7 +54,7 @@ public record BootstrapPlan(Member self, List<Member> members, List<Member> witn
 
     /** Returns this plan for a member that may bootstrap a cluster, or must not. */
     public BootstrapPlan allowing(boolean bootstraps) {
-        return new BootstrapPlan(self, members, witnesses, bootstraps);
+        return new BootstrapPlan(self, members, formerPeers, bootstraps);
     }
 
     /** The listed members, and those of these others that are not listed. */

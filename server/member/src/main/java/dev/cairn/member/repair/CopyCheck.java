@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * the listed peers                                                        the member
  * one has the URLs on record in the directory, or runs with its ID        is a clone, and never starts
- * one has published in this bootstrap, and the directory does not know it  is an old copy, and never starts
+ * one has started in this bootstrap, and the directory does not know it   is an old copy, and never starts
  * anything else, if the directory has ever known a peer                   starts
  * one runs without directory IDs, as etcd does                            starts
- * one runs another bootstrap, with a leader                                waits
+ * one runs another bootstrap, with a leader                               waits
  * one is silent                                                           waits
  * otherwise                                                               starts
  * </pre>

@@ -20,7 +20,7 @@ import dev.cairn.member.repair.SupervisorEvent.Identified;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
 import dev.cairn.member.repair.SupervisorEvent.Replaced;
-import dev.cairn.member.repair.SupervisorEvent.Surveyed;
+import dev.cairn.member.repair.SupervisorEvent.RoundEnded;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorMachine.Transition;
 import dev.cairn.member.repair.SupervisorState.Asking;
@@ -45,20 +45,21 @@ import org.jspecify.annotations.Nullable;
  * requests that a repair sends ({@link Repair}), marked as those of a member that joins.
  *
  * <pre>
- * state     event           condition                                 next state
- * Seeking   Surveyed BOOTSTRAP                                            Closed; it then bootstraps the cluster
- *           Surveyed ENTER, Replaced   the directory has no files     Closed; it then joins
- *           Surveyed ENTER, Replaced                                  SettingAside; the files are never deleted
- *           Surveyed WAIT   the lists have differed for 30 s          Ended
- *           Surveyed WAIT   no peer has run for 11 minutes            Ended
- *           Surveyed ASK, Surveyed WAIT, Refused, Rejected            Seeking
- *           Identified      the cluster has a member at its URLs      Asking, for the repair of that member
- *           VolumeChanged                                             Closed
- * Checking  Checked         the member may start                      Starting
- *           Checked         the files are a copy                      Retired
- *           Checked         it has waited for 11 minutes              Ended
- *           Checked                                                   Checking
- *           VolumeChanged                                             Closed
+ * state     event                         condition                             next state
+ * Seeking   RoundEnded BOOTSTRAP                                                Closed; it then bootstraps the cluster
+ *           RoundEnded JOIN, Replaced     the directory has no files            Closed; it then joins
+ *           RoundEnded JOIN, Replaced                                           SettingAside; no file is deleted
+ *           RoundEnded WAIT               the lists have differed for 30 s      Ended
+ *           RoundEnded WAIT               no peer has run for 11 minutes        Ended
+ *           RoundEnded ASK or WAIT                                              Seeking
+ *           Refused, Rejected                                                   Seeking
+ *           Identified                    the cluster has a member at its URLs  Asking, for the repair of that member
+ *           VolumeChanged                                                       Closed
+ * Checking  Checked                       the member may start                  Starting
+ *           Checked                       the files are a copy                  Retired
+ *           Checked                       it has waited for 11 minutes          Ended
+ *           Checked                                                             Checking
+ *           VolumeChanged                                                       Closed
  * </pre>
  *
  * A process cannot learn a new list. So it exits if its list may be out of date, and its next start reads the flags
@@ -74,14 +75,14 @@ final class JoinMachine {
 
     /** Returns null if the event cannot occur in this state. */
     static @Nullable Transition transition(Seeking state, SupervisorEvent event, long nowNanos) {
-        if (event instanceof Surveyed surveyed) {
-            return surveyed(state, surveyed.outcome(), nowNanos);
+        if (event instanceof RoundEnded roundEnded) {
+            return roundEnded(state, roundEnded.outcome(), nowNanos);
         }
         if (event instanceof Refused refused) {
             return to(state, new Wait(refused.refusal()));
         }
         if (event instanceof Rejected) {
-            // Only a release without --auto-join fails to find a member that asks to be added.
+            // The peer has answered as if for a repair, so it does not add members.
             return to(state, new Wait(Obstacle.NO_PEER_ADMITS.with()));
         }
         if (event instanceof Replaced replaced) {
@@ -109,10 +110,10 @@ final class JoinMachine {
         return exits ? to(new Ended(null), new RefuseStart(refusal)) : to(state, new Wait(refusal));
     }
 
-    private static @Nullable Transition surveyed(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
+    private static @Nullable Transition roundEnded(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
         return switch (outcome.verdict()) {
             case BOOTSTRAP -> state.wasRemoved() ? null : start(Step.FOUNDING, outcome.identity(), outcome.members());
-            case ENTER -> enter(state, outcome.identity(), outcome.members());
+            case JOIN -> enter(state, outcome.identity(), outcome.members());
             case ASK ->
                 to(
                         after(state, outcome, nowNanos),
@@ -122,7 +123,7 @@ final class JoinMachine {
         };
     }
 
-    /** The state after this survey, with the times for which its findings have lasted. */
+    /** The state after this round, with the times for which its findings have lasted. */
     private static Seeking after(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
         Long disagreementNanos = outcome.refusal().obstacle() == Obstacle.LISTS_DIFFER
                 ? Objects.requireNonNullElse(state.disagreementNanos(), nowNanos)

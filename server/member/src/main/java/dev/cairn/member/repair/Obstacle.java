@@ -27,7 +27,7 @@ public enum Obstacle {
 
     // Obstacles that a member with --auto-join finds.
     PEER_IS_SILENT("no peer runs a cluster, and %s has not answered that it is empty"),
-    WITNESS_IS_SILENT("%s was in an earlier --initial-cluster and may have the cluster; start it, or delete this"
+    FORMER_PEER_IS_SILENT("%s was in an earlier --initial-cluster and may have the cluster; start it, or delete this"
             + " member's directory to begin anew"),
     ANSWERED_BY_OTHER("no peer runs a cluster, and in place of %s, the member with the peer URLs %s answers"),
     PEER_HAS_DATA("no peer runs a cluster, but %s has belonged to one"),

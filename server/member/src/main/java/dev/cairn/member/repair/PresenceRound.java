@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One round in which a member that belongs to no cluster asks its peers for their {@link Presence}. It asks the listed
- * peers, all at once, and then the other members of the clusters that they report. {@link SurveyRules} draws the
+ * peers, all at once, and then the other members of the clusters that they report. {@link PresenceRules} draws the
  * conclusion. Changes nothing, here or on a peer. Confined to one thread.
  */
 public final class PresenceRound {
@@ -27,15 +27,15 @@ public final class PresenceRound {
         /** Write the first entries of the planned cluster. */
         BOOTSTRAP,
         /** Start under an ID that the cluster has added for this member, and that has never been used. */
-        ENTER,
+        JOIN,
         /** Ask the cluster to add this member. */
         ASK,
-        /** Survey again later. */
+        /** Ask again later. */
         WAIT
     }
 
     /**
-     * The conclusion of a survey.
+     * The conclusion of a round.
      *
      * @param identity the IDs under which to bootstrap or enter; for ASK, only the cluster ID
      * @param members the members of that cluster
@@ -56,7 +56,7 @@ public final class PresenceRound {
     /** Sends the questions that are due, and returns the outcome; null until there is one. */
     public @Nullable Outcome advance() {
         while (poll.isComplete()) {
-            SurveyRules rules = new SurveyRules(plan, poll.answers());
+            PresenceRules rules = new PresenceRules(plan, poll.answers());
             if (!poll.ask(rules.peerUrls())) {
                 return rules.outcome();
             }

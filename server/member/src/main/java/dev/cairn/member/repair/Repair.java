@@ -80,7 +80,7 @@ public final class Repair {
         return new Repair(config, record, directoryIds, serving, false, transport);
     }
 
-    /** @param cluster the ID and the members of the cluster that a survey has found; no other peer is asked */
+    /** @param cluster the ID and the members of the cluster that a round has found; no other peer is asked */
     static Repair toJoin(ServerConfig config, RepairRecord cluster, Transport transport) {
         return new Repair(config, cluster, "", false, true, transport);
     }

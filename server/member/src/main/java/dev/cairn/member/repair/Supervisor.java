@@ -34,8 +34,8 @@ import dev.cairn.member.repair.SupervisorEvent.Published;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
 import dev.cairn.member.repair.SupervisorEvent.Replaced;
+import dev.cairn.member.repair.SupervisorEvent.RoundEnded;
 import dev.cairn.member.repair.SupervisorEvent.Started;
-import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorState.Checking;
@@ -319,7 +319,7 @@ public final class Supervisor implements Duty {
         return run != null ? run.transport() : Objects.requireNonNull(pause).transport();
     }
 
-    private void startSurveys(long nowNanos) throws IOException, StartException {
+    private void startPresenceRounds(long nowNanos) throws IOException, StartException {
         BootstrapPlan listed = BootstrapPlan.of(config);
         RepairRecord record = journal.record();
         if (isEmptyAndSeeking()) {
@@ -331,10 +331,10 @@ public final class Supervisor implements Duty {
         rounds.start(() -> roundOf(new PresenceRound(plan, transport())), nowNanos);
     }
 
-    private static PeerRounds.Round roundOf(PresenceRound survey) {
+    private static PeerRounds.Round roundOf(PresenceRound round) {
         return () -> {
-            PresenceRound.Outcome outcome = survey.advance();
-            return outcome == null ? null : new Surveyed(outcome);
+            PresenceRound.Outcome outcome = round.advance();
+            return outcome == null ? null : new RoundEnded(outcome);
         };
     }
 
@@ -459,7 +459,7 @@ public final class Supervisor implements Duty {
                 onStop();
             }
             case ASK -> rounds.start(this::askForReplacement, nowNanos);
-            case SURVEY -> startSurveys(nowNanos);
+            case ASK_PRESENCE -> startPresenceRounds(nowNanos);
             case RECORD_REMOVAL -> journal.save(journal.record().at(Step.REMOVED));
             case REFUSE_FORCED_START ->
                 throw new StartException("--force-new-cluster is refused: a repair has replaced this member, and its"

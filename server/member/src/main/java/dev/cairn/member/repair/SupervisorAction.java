@@ -22,10 +22,10 @@ sealed interface SupervisorAction {
         /** Begins a round of requests ({@link Repair}) at once. */
         ASK,
         /**
-         * Records the listed peers, answers their surveys from then on, and begins a {@link PresenceRound} at once.
+         * Records the listed peers, answers their questions from then on, and begins a {@link PresenceRound} at once.
          * Fails the start if the flags do not list this member.
          */
-        SURVEY,
+        ASK_PRESENCE,
         /** Records durably that the member ID is removed. */
         RECORD_REMOVAL,
         /** Fails the start, because {@code --force-new-cluster} would use files that a repair has given up. */

@@ -22,7 +22,7 @@ sealed interface SupervisorEvent {
     record Checked(@Nullable Refusal refusal) implements SupervisorEvent {}
 
     /** A {@link PresenceRound} has ended. */
-    record Surveyed(PresenceRound.Outcome outcome) implements SupervisorEvent {}
+    record RoundEnded(PresenceRound.Outcome outcome) implements SupervisorEvent {}
 
     /** The log and the store are open. */
     record Started() implements SupervisorEvent {}

@@ -27,8 +27,8 @@ import dev.cairn.member.repair.SupervisorEvent.Published;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
 import dev.cairn.member.repair.SupervisorEvent.Replaced;
+import dev.cairn.member.repair.SupervisorEvent.RoundEnded;
 import dev.cairn.member.repair.SupervisorEvent.Started;
-import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorState.Asking;
@@ -316,7 +316,7 @@ final class SupervisorMachine {
             return to(new Ended(failed.failure()), new GiveUp(directory.unfit()));
         }
         Seeking seeking = new Seeking(isRemoved, directory.blank(), directory.directoryIds(), nowNanos, null);
-        return to(seeking, Do.STOP, Do.SURVEY);
+        return to(seeking, Do.STOP, Do.ASK_PRESENCE);
     }
 
     /** Implements the table "Causes" in the class comment. Returns null if there is no cause for a repair. */
@@ -482,8 +482,8 @@ final class SupervisorMachine {
             check(
                     event instanceof Replaced
                             || (event instanceof Loaded loaded && loaded.step() == Step.SETTING_ASIDE)
-                            || (event instanceof Surveyed survey
-                                    && survey.outcome().verdict() == PresenceRound.Verdict.ENTER),
+                            || (event instanceof RoundEnded round
+                                    && round.outcome().verdict() == PresenceRound.Verdict.JOIN),
                     "files move without a successor");
         }
         if (actions.contains(new MoveFiles(true))) {

@@ -72,8 +72,8 @@ sealed interface SupervisorState {
      * @param wasRemoved whether the files in place are those of a removed member, which never bootstraps a cluster
      * @param isBlank whether the directory has no files at all
      * @param directoryIds the IDs in the data directory if the member has served from it; otherwise empty
-     * @param aloneNanos since when no survey has found a peer that runs a cluster
-     * @param disagreementNanos since when every survey has found a peer with another list; null if the last has not
+     * @param aloneNanos since when no round has found a peer that runs a cluster
+     * @param disagreementNanos since when every round has found a peer with another list; null if the last has not
      */
     record Seeking(
             boolean wasRemoved,

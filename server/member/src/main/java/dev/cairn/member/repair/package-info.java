@@ -8,7 +8,7 @@
  * {@link dev.cairn.member.repair.SelfPromotion}, the learner becomes a voter.
  *
  * <p>With {@code --auto-join}, {@link dev.cairn.member.repair.JoinMachine} leads an empty member into the same path.
- * {@link dev.cairn.member.repair.SurveyRules} says when it may bootstrap a cluster instead, and why that is safe.
+ * {@link dev.cairn.member.repair.PresenceRules} says when it may bootstrap a cluster instead, and why that is safe.
  *
  * <p>Every step follows from the applied membership and from the member's {@code repair.json}. So either side may crash
  * at any point, and any peer can continue what another has begun.

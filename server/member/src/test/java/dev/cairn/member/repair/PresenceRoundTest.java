@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Member 1 surveys its peers. Each answer passes through its wire format. */
+/** Member 1 asks its peers. Each answer passes through its wire format. */
 class PresenceRoundTest {
     private static final long OTHER_CLUSTER = 99;
 
@@ -49,13 +49,13 @@ class PresenceRoundTest {
         return new Member(id, urls(id), false, "m" + id, List.of("http://127.0.0.1:2379"));
     }
 
-    private Outcome survey(BootstrapPlan plan) {
+    private Outcome outcomeOf(BootstrapPlan plan) {
         return Objects.requireNonNull(
                 new PresenceRound(plan, (url, reply) -> reply.accept(answers.get(url))).advance());
     }
 
     private void assertWaits(BootstrapPlan plan, Obstacle obstacle) {
-        Outcome outcome = survey(plan);
+        Outcome outcome = outcomeOf(plan);
         assertThat(outcome.verdict()).isEqualTo(Verdict.WAIT);
         assertThat(outcome.refusal().obstacle()).isEqualTo(obstacle);
     }
@@ -77,7 +77,7 @@ class PresenceRoundTest {
         answer(3, Presence.empty(plan(3, 3)));
         assertWaits(plan.allowing(false), Obstacle.BOOTSTRAPS_NO_CLUSTER);
         assertWaits(plan(1, 5), Obstacle.LISTS_DIFFER);
-        assertThat(survey(plan))
+        assertThat(outcomeOf(plan))
                 .isEqualTo(new Outcome(
                         Verdict.BOOTSTRAP,
                         new MemberIdentity(plan.clusterId(), plan.self().id()),
@@ -90,13 +90,13 @@ class PresenceRoundTest {
     void shouldAskThePeersOfAnEarlierListUnlessTheNewOneIsTheirMajority() throws Exception {
         BootstrapPlan shrunk = plan(1, 1).after(plan(1, 3).members());
         answer(2, Presence.empty(plan(2, 3)));
-        assertWaits(shrunk, Obstacle.WITNESS_IS_SILENT);
+        assertWaits(shrunk, Obstacle.FORMER_PEER_IS_SILENT);
         runs(3, FakeCluster.ID, List.of(member(3)), "", true);
-        assertThat(survey(shrunk).verdict()).isEqualTo(Verdict.ASK);
+        assertThat(outcomeOf(shrunk).verdict()).isEqualTo(Verdict.ASK);
 
         answer(3, Presence.empty(plan(3, 3)));
-        assertThat(survey(shrunk).members()).containsExactly(shrunk.self());
-        assertThat(survey(plan(1, 3).after(plan(1, 5).members())).verdict()).isEqualTo(Verdict.BOOTSTRAP);
+        assertThat(outcomeOf(shrunk).members()).containsExactly(shrunk.self());
+        assertThat(outcomeOf(plan(1, 3).after(plan(1, 5).members())).verdict()).isEqualTo(Verdict.BOOTSTRAP);
     }
 
     @Test
@@ -107,7 +107,7 @@ class PresenceRoundTest {
         assertWaits(plan(1, 3), Obstacle.SEVERAL_CLUSTERS);
 
         runs(2, FakeCluster.ID, List.of(member(2)), "", true);
-        Outcome outcome = survey(plan(1, 3));
+        Outcome outcome = outcomeOf(plan(1, 3));
         assertThat(outcome.verdict()).isEqualTo(Verdict.ASK);
         assertThat(outcome.identity()).isEqualTo(new MemberIdentity(FakeCluster.ID, 0));
 
@@ -129,12 +129,12 @@ class PresenceRoundTest {
         runs(3, plan.clusterId(), plan.members(), "3=c", false);
 
         runs(2, plan.clusterId(), List.of(), "2=b", false);
-        assertThat(survey(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
+        assertThat(outcomeOf(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
         runs(2, plan.clusterId(), List.of(), hasMet, false);
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
 
         answer(2, Presence.stopped(urls(2), List.of(), "2=b"));
-        assertThat(survey(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
+        assertThat(outcomeOf(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
         Member ranEtcd = plan.self().withAttributes("m1", member(1).clientUrls());
         answer(2, Presence.stopped(urls(2), List.of(ranEtcd), "2=b"));
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
@@ -159,23 +159,23 @@ class PresenceRoundTest {
         assertWaits(plan, Obstacle.CLUSTER_WITHOUT_LEADER);
 
         runs(3, plan.clusterId(), plan.members(), "3=c", false);
-        assertThat(survey(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
-        assertThat(survey(plan).peerRuns()).isTrue();
-        assertThat(survey(plan.allowing(false)).verdict()).isEqualTo(Verdict.ENTER);
+        assertThat(outcomeOf(plan).verdict()).isEqualTo(Verdict.BOOTSTRAP);
+        assertThat(outcomeOf(plan).peerRuns()).isTrue();
+        assertThat(outcomeOf(plan.allowing(false)).verdict()).isEqualTo(Verdict.JOIN);
     }
 
     @Test
     void shouldHearAlsoTheUnlistedMembersBeforeItTakesAnAddedId() throws Exception {
         List<Member> members = List.of(new Member(1, urls(1), false, "", List.of()), member(2), member(4));
         runs(2, FakeCluster.ID, members, "", true);
-        assertThat(survey(plan(1, 2)).verdict()).isEqualTo(Verdict.ASK);
+        assertThat(outcomeOf(plan(1, 2)).verdict()).isEqualTo(Verdict.ASK);
 
         runs(4, FakeCluster.ID, List.of(member(1), member(2), member(4)), "", true);
-        assertThat(survey(plan(1, 2)).verdict()).isEqualTo(Verdict.ASK);
+        assertThat(outcomeOf(plan(1, 2)).verdict()).isEqualTo(Verdict.ASK);
 
         runs(4, FakeCluster.ID, members, "", true);
-        assertThat(survey(plan(1, 2)).verdict()).isEqualTo(Verdict.ENTER);
-        assertThat(survey(plan(1, 2)).identity()).isEqualTo(new MemberIdentity(FakeCluster.ID, 1));
+        assertThat(outcomeOf(plan(1, 2)).verdict()).isEqualTo(Verdict.JOIN);
+        assertThat(outcomeOf(plan(1, 2)).identity()).isEqualTo(new MemberIdentity(FakeCluster.ID, 1));
     }
 
     @Test

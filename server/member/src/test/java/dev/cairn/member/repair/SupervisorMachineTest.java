@@ -21,8 +21,8 @@ import dev.cairn.member.repair.SupervisorEvent.Published;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
 import dev.cairn.member.repair.SupervisorEvent.Replaced;
+import dev.cairn.member.repair.SupervisorEvent.RoundEnded;
 import dev.cairn.member.repair.SupervisorEvent.Started;
-import dev.cairn.member.repair.SupervisorEvent.Surveyed;
 import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorMachine.Settings;
@@ -119,13 +119,13 @@ class SupervisorMachineTest {
         }
         events.add(new Identified(new MemberIdentity(FakeCluster.ID, 9), MEMBERS));
         List.of("", "1=a,3=c", "1=a,3=f").forEach(ids -> events.add(new Replaced(SELF, MEMBERS, ids)));
-        Arrays.stream(Verdict.values()).forEach(verdict -> events.add(surveyed(verdict, Obstacle.LISTS_DIFFER)));
+        Arrays.stream(Verdict.values()).forEach(verdict -> events.add(roundEnded(verdict, Obstacle.LISTS_DIFFER)));
         events.addAll(List.of(new Rejected(Refusal.NONE), new VolumeChanged(), new FilesMoved()));
         return events;
     }
 
-    private static Surveyed surveyed(Verdict verdict, Obstacle obstacle) {
-        return new Surveyed(new PresenceRound.Outcome(verdict, SELF, MEMBERS, new Refusal(obstacle, ""), false));
+    private static RoundEnded roundEnded(Verdict verdict, Obstacle obstacle) {
+        return new RoundEnded(new PresenceRound.Outcome(verdict, SELF, MEMBERS, new Refusal(obstacle, ""), false));
     }
 
     private static Transition stepJoining(SupervisorState state, SupervisorEvent event) {
@@ -173,7 +173,7 @@ class SupervisorMachineTest {
                         Seeking Refused: Seeking
                         Seeking Identified: Asking
                         Seeking Replaced: Closed SettingAside
-                        Seeking Surveyed: Closed Ended Seeking SettingAside
+                        Seeking RoundEnded: Closed Ended Seeking SettingAside
                         Seeking Rejected: Seeking
                         Seeking VolumeChanged: Closed
                         Checking Checked: Checking Ended Retired Starting
@@ -207,15 +207,15 @@ class SupervisorMachineTest {
     @Test
     void shouldExitOnlyIfItsListMayBeOutOfDate() {
         Seeking disagreeing = new Seeking(false, true, "", 0, 0L);
-        Surveyed differ = surveyed(Verdict.WAIT, Obstacle.LISTS_DIFFER);
+        RoundEnded differ = roundEnded(Verdict.WAIT, Obstacle.LISTS_DIFFER);
         assertThat(stepJoining(disagreeing, differ).next()).isInstanceOf(Ended.class);
 
-        SupervisorState interrupted = stepJoining(disagreeing, surveyed(Verdict.WAIT, Obstacle.PEER_IS_SILENT))
+        SupervisorState interrupted = stepJoining(disagreeing, roundEnded(Verdict.WAIT, Obstacle.PEER_IS_SILENT))
                 .next();
         assertThat(stepJoining(interrupted, differ).next()).isEqualTo(new Seeking(false, true, "", 0, LATE));
 
         Seeking alone = new Seeking(false, true, "", LATE - TimeUnit.MINUTES.toNanos(11), null);
-        assertThat(stepJoining(alone, surveyed(Verdict.WAIT, Obstacle.PEER_IS_SILENT))
+        assertThat(stepJoining(alone, roundEnded(Verdict.WAIT, Obstacle.PEER_IS_SILENT))
                         .next())
                 .isInstanceOf(Ended.class);
     }

@@ -159,7 +159,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
 
     @Override
     public void presenceAt(String url, Consumer<@Nullable Presence> reply) {
-        throw new AssertionError("a member without --auto-join makes no survey");
+        throw new AssertionError("a member without --auto-join asks for no presence");
     }
 
     @Override

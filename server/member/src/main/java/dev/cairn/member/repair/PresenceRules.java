@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * none runs                                                                   WAIT
  * they run several clusters, and not exactly one of these has a leader        WAIT
  * their cluster has an unused ID for this member; it is the planned cluster   BOOTSTRAP
- * their cluster has an unused ID for this member                              ENTER
+ * their cluster has an unused ID for this member                              JOIN
  * their cluster has a leader                                                  ASK
  * otherwise                                                                   WAIT
  * </pre>
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * acknowledgement. So nobody relies on anything that an earlier process has promised under an unused ID. In any doubt
  * the member asks, and a quorum gives it a new ID.
  */
-final class SurveyRules {
+final class PresenceRules {
     private final BootstrapPlan plan;
 
     /** The answers by the URL that was asked, including those of members that do not have this URL. */
@@ -49,7 +49,7 @@ final class SurveyRules {
 
     private final List<Presence> running;
 
-    SurveyRules(BootstrapPlan plan, Map<String, Presence> answers) {
+    PresenceRules(BootstrapPlan plan, Map<String, Presence> answers) {
         this.plan = plan;
         this.answers = new TreeMap<>(answers);
         running = this.answers.keySet().stream()
@@ -69,25 +69,25 @@ final class SurveyRules {
             return refusal == null ? bootstrap() : postpone(refusal);
         }
         List<Presence> led = running.stream().filter(Presence::hasLeader).toList();
-        List<Presence> witnesses = led.isEmpty() ? running : led;
-        Presence witness = witnesses.stream()
+        List<Presence> candidates = led.isEmpty() ? running : led;
+        Presence reporter = candidates.stream()
                 .filter(peer -> !peer.members().isEmpty())
                 .findFirst()
-                .orElse(witnesses.get(0));
-        long clusterId = witness.clusterId();
-        if (witnesses.stream().anyMatch(other -> other.clusterId() != clusterId)) {
+                .orElse(candidates.get(0));
+        long clusterId = reporter.clusterId();
+        if (candidates.stream().anyMatch(other -> other.clusterId() != clusterId)) {
             return postpone(Obstacle.SEVERAL_CLUSTERS.with());
         }
-        Member unused = unusedId(witness);
+        Member unused = unusedId(reporter);
         if (unused != null) {
             boolean isPlanned =
                     clusterId == plan.clusterId() && unused.id() == plan.self().id();
             return isPlanned && plan.allowed()
                     ? bootstrap()
-                    : outcome(Verdict.ENTER, new MemberIdentity(clusterId, unused.id()), witness.members());
+                    : outcome(Verdict.JOIN, new MemberIdentity(clusterId, unused.id()), reporter.members());
         }
-        return witness.hasLeader()
-                ? outcome(Verdict.ASK, new MemberIdentity(clusterId, 0), witness.members())
+        return reporter.hasLeader()
+                ? outcome(Verdict.ASK, new MemberIdentity(clusterId, 0), reporter.members())
                 : postpone(Obstacle.CLUSTER_WITHOUT_LEADER.with(MemberIdentity.hex(clusterId)));
     }
 
@@ -116,13 +116,15 @@ final class SurveyRules {
                     .filter(Objects::nonNull)
                     .findFirst()
                     .map(other -> Obstacle.ANSWERED_BY_OTHER.with(label, String.join(",", other.peerUrls())))
-                    .orElse((plan.witnesses().contains(peer) ? Obstacle.WITNESS_IS_SILENT : Obstacle.PEER_IS_SILENT)
+                    .orElse((plan.formerPeers().contains(peer)
+                                    ? Obstacle.FORMER_PEER_IS_SILENT
+                                    : Obstacle.PEER_IS_SILENT)
                             .with(label));
         }
         if (answer.kind() != Kind.EMPTY) {
             return Obstacle.PEER_HAS_DATA.with(label);
         }
-        if (plan.witnesses().contains(peer)) {
+        if (plan.formerPeers().contains(peer)) {
             return null;
         }
         if (answer.clusterId() == 0) {
@@ -132,8 +134,8 @@ final class SurveyRules {
     }
 
     /** The member at this member's URLs, if the answers prove that its ID is unused; otherwise null. */
-    private @Nullable Member unusedId(Presence witness) {
-        Member own = witness.members().stream()
+    private @Nullable Member unusedId(Presence reporter) {
+        Member own = reporter.members().stream()
                 .filter(member -> member.hasAnyOf(plan.self().peerUrls()))
                 .findFirst()
                 .orElse(null);
@@ -141,7 +143,7 @@ final class SurveyRules {
             return null;
         }
         List<Presence> cluster = running.stream()
-                .filter(presence -> presence.clusterId() == witness.clusterId())
+                .filter(presence -> presence.clusterId() == reporter.clusterId())
                 .toList();
         boolean allAnswer = peers(cluster)
                 .map(this::answerOf)
@@ -164,9 +166,9 @@ final class SurveyRules {
 
     /** The listed members and those that these peers have reported, except for this member. */
     private Stream<Member> peers(List<Presence> reporters) {
-        // Witnesses are asked for a cluster. Once one is found, its own members tell what they know.
+        // Former peers are asked for a cluster. Once one is found, its own members tell what they know.
         Stream<Member> others = reporters.isEmpty()
-                ? plan.witnesses().stream()
+                ? plan.formerPeers().stream()
                 : reporters.stream().flatMap(peer -> peer.members().stream());
         return Stream.concat(plan.members().stream(), others)
                 .filter(member -> !member.hasAnyOf(plan.self().peerUrls()));
