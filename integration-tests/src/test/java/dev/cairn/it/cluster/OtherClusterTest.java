@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,29 +26,41 @@ class OtherClusterTest {
     Path directory;
 
     @Test
-    void shouldReplaceAClusterMemberByMemberOnlyWithANewToken() {
+    void shouldBootstrapInPlaceOfAClusterOnlyWhenAllMembersAreReplaced() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             cluster.client(0).put("key", "old");
-            ServerProcess first = cluster.member(0);
-            ServerProcess second = cluster.member(1);
+            for (int member = 0; member < 2; member++) {
+                ServerProcess replaced = cluster.member(member);
+                replace(cluster, member);
+                replaced.await("its wait", LIMIT, () -> replaced.logTail().contains(WAITING));
+            }
 
-            replace(cluster, 0);
-            first.await("its wait", LIMIT, () -> first.logTail().contains(WAITING));
-            assertThat(cluster.client(1).values("key", "")).containsExactly("old");
-
-            replace(cluster, 1);
-            assertThat(cluster.values(0, "key")).isEmpty();
-            cluster.client(1).put("key", "new");
-            // Programs that run etcd as a child match this line.
-            String mismatch = "\"error\".*\"msg\":\"request sent was ignored due to cluster ID mismatch\"";
-            ProcessCluster.poll("the mismatch")
-                    .untilAsserted(() -> assertThat(first.log()
-                                    + second.log()
-                                    + cluster.member(2).log())
-                            .containsPattern(mismatch));
+            // The survivor has no leader, and is silent for a while. It may have the only copy of the data.
+            ServerProcess survivor = cluster.member(2);
+            survivor.kill();
+            survivor.startInBackground(LIMIT);
+            survivor.await("an election", LIMIT, () -> survivor.logTail().contains("starting a new election"));
+            assertThat(cluster.member(0).logTail() + cluster.member(1).logTail())
+                    .doesNotContain("starting local member");
 
             replace(cluster, 2);
+            assertThat(cluster.values(0, "key")).isEmpty();
+            cluster.client(1).put("key", "new");
             assertThat(cluster.values(2, "key")).containsExactly("new");
+        }
+    }
+
+    /** Programs that run etcd as a child match this line. */
+    @Test
+    void shouldLogAnErrorIfTheListsOfMembersDiffer() {
+        try (ProcessCluster cluster = ProcessCluster.unstarted(directory, List.of(), ours(), ours())) {
+            cluster.prepare(ours());
+            cluster.member(1).withFlags(cluster.flags(1, "new")).startInBackground(LIMIT);
+            cluster.member(0).startInBackground(LIMIT);
+
+            String line = "\"error\".*\"msg\":\"request sent was ignored due to cluster ID mismatch\"";
+            ProcessCluster.poll("the line")
+                    .untilAsserted(() -> assertThat(cluster.member(0).logTail()).containsPattern(line));
         }
     }
 

@@ -45,7 +45,8 @@ class ProcessTest {
                         .forEach(signal -> server.signal(Integer.toString(signal)));
 
                 Command.run(Command.etcdctl(server, "put", "k", "v"), LIMIT).success();
-                assertThat(server.terminate(LIMIT)).isZero();
+                // etcd dies by the signal.
+                assertThat(server.terminate(LIMIT)).isEqualTo(program.equals(Programs.ours()) ? 0 : 143);
             }
         }
     }

@@ -151,7 +151,7 @@ class StartScriptTest {
                 """.replace("ETCD --", Programs.ours() + " --").replace("PORT", Integer.toString(port)),
                 UTF_8);
         Command.Result result = start(Map.of("CAIRN_PROFILE", "small"), "sh", script.toString());
-        assertThat(result.out()).as("%s", result).isEqualTo("status 130\n");
+        assertThat(result.out()).as("%s", result).isEqualTo("status 0\n");
         assertThat(Files.readString(directory.resolve("log")))
                 .contains("\"name\":\"节点\"", "closed etcd server")
                 .doesNotContain("cannot", "fatal");

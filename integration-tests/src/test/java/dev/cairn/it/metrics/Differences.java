@@ -47,6 +47,9 @@ final class Differences {
         SERIES.put(
                 Pattern.compile("grpc_server_\\w+\\{.*grpc_service=grpc\\.reflection\\.v1\\.ServerReflection.*"),
                 "etcd offers no reflection");
+        SERIES.put(
+                Pattern.compile("etcd_disk_backend_defrag_blocking_.*|.*\\{name=NonBlockingDefrag,.*"),
+                "etcd has these from 3.8 on");
         ZERO.put(
                 "etcd_debugging_disk_backend_commit_rebalance_duration_seconds",
                 "a step of bbolt's commit that LMDB does not have");

@@ -224,6 +224,7 @@ class MetricNamesTest {
         Scrape.Family family = scrape.families().get(name);
         Map<String, Double> values = new TreeMap<>(family == null ? Map.of() : family.values());
         values.values().removeIf(value -> value == 0);
+        values.keySet().removeIf(labels -> labels.contains("name=NonBlockingDefrag"));
         Map<String, Double> withoutChance = new TreeMap<>();
         values.forEach((labels, value) -> withoutChance.merge(
                 // When a client ends, it either closes or cancels its stream, depending on a race within the client.

@@ -1,13 +1,17 @@
 package dev.cairn.it.operations;
 
 import static dev.cairn.it.process.Programs.ours;
+import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
+import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.it.proxy.ProxyProcess;
 import dev.cairn.testing.Ports;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +43,21 @@ class ToolAddressesTest {
                         .as(url)
                         .contains("leader");
             }
+            Etcdutl.ours("quota", "list", "--endpoints=:" + member.clientPort()).success();
+        }
+    }
+
+    @Test
+    void shouldNotTakeAProxyForTheMembers() {
+        try (ServerProcess member = ServerProcess.start(ours(), directory.resolve("member"));
+                ProxyProcess proxy = ProxyProcess.start(
+                        real(), "grpc-proxy", directory, Ports.next(), Map.of(), "--endpoints=" + member.target())) {
+            Command.Result result = Etcdutl.ours("member", "wait", "--wait=1s", "--endpoints=" + proxy.target());
+            assertThat(result.exit()).isOne();
+            assertThat(result.err()).contains("this is a gRPC proxy");
+
+            Etcdutl.ours("member", "wait", "--endpoints=" + proxy.target() + "," + member.target())
+                    .success();
         }
     }
 }

@@ -77,7 +77,7 @@ public final class ProxyProcess implements AutoCloseable {
         }
     }
 
-    String target() {
+    public String target() {
         return "127.0.0.1:" + port;
     }
 

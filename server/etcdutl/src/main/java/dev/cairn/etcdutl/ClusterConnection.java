@@ -228,7 +228,7 @@ final class ClusterConnection {
 
     EtcdUrl url(String endpoint) throws ConfigException {
         String scheme = authorities.isEmpty() && certificate.isEmpty() && !trustsAll ? "http://" : "https://";
-        return EtcdUrl.parse(
+        return EndpointResolver.url(
                 (EndpointResolver.hasScheme(endpoint) ? endpoint : scheme + endpoint).replaceFirst("/$", ""));
     }
 

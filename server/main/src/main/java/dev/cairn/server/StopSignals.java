@@ -5,8 +5,8 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets SIGTERM and SIGINT end the process with status 0, after its shutdown hooks. The JVM would exit with 143 or 130,
- * which a parent takes for a failure, because it is neither 0 nor a death by that signal. Stateless.
+ * Lets SIGTERM, SIGINT and SIGHUP end the process with status 0, after its shutdown hooks. The JVM would exit with 143
+ * or so, which a parent takes for a failure, because it is neither 0 nor a death by that signal. Stateless.
  */
 final class StopSignals {
     private StopSignals() {}
@@ -21,7 +21,7 @@ final class StopSignals {
                 System.exit(0);
                 return null;
             });
-            for (String name : List.of("TERM", "INT")) {
+            for (String name : List.of("TERM", "INT", "HUP")) {
                 signal.getMethod("handle", signal, handler)
                         .invoke(null, signal.getConstructor(String.class).newInstance(name), exit);
             }

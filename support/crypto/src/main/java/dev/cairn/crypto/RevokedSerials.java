@@ -1,6 +1,7 @@
 package dev.cairn.crypto;
 
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The serial numbers in a file of certificate revocation lists, in DER or PEM. As in etcd, only the serial number is
@@ -17,6 +19,12 @@ import java.util.Set;
  */
 public final class RevokedSerials {
     private static final RevokedSerials NONE = new RevokedSerials(Set.of());
+
+    /** A list that is passed over would leave its certificates valid. */
+    private static final String MIXED = "the file must have only DER, or only PEM in ASCII";
+
+    /** Finds the bytes that each list in DER or UTF-16 has, and no text in ASCII. */
+    private static final Pattern CONTROL = Pattern.compile("[\\x00-\\x08]");
 
     private final Set<BigInteger> serials;
 
@@ -39,6 +47,13 @@ public final class RevokedSerials {
             while (all.isNext(Der.SEQUENCE)) {
                 lists.add(all.next());
             }
+            int end = lists.stream().mapToInt(list -> list.encoded().length).sum();
+            if (!new String(file, end, file.length - end, StandardCharsets.ISO_8859_1).isBlank()) {
+                throw new CertificateParsingException(MIXED);
+            }
+        } else if (CONTROL.matcher(new String(file, StandardCharsets.ISO_8859_1))
+                .find()) {
+            throw new CertificateParsingException(MIXED);
         } else {
             for (PemBlock block : PemBlock.in(file)) {
                 if (block.type().endsWith("CRL")) {

@@ -95,7 +95,9 @@ final class InitialMembership {
         }
         long clusterId =
                 MemberIdentity.clusterId(members.stream().map(Member::id).toList());
-        awaitEndOfOtherCluster(running, clusterId, members);
+        if (running != null && running.clusterId() != clusterId) {
+            awaitEndOfOtherCluster(running, clusterId, members);
+        }
         return new Membership(new MemberIdentity(clusterId, self.id()), members);
     }
 
@@ -104,37 +106,36 @@ final class InitialMembership {
      * bootstrap it, and its new members would serve an empty store as soon as they are a quorum.
      *
      * <p>An operator may replace a cluster member by member, at the same addresses and with a new token. Such a member
-     * waits until the old cluster has no leader. Any other one is refused, because it may be meant to join: to it, a
-     * restart or an election in that cluster would look like its end.
+     * waits until a listed peer runs the new cluster, as the last one to be replaced does. Silence or the loss of the
+     * leader would not do: a restored cluster whose members have lost their volumes looks the same.
      */
-    private void awaitEndOfOtherCluster(PeerQueries.@Nullable RemoteCluster first, long clusterId, List<Member> members)
+    private void awaitEndOfOtherCluster(PeerQueries.RemoteCluster other, long clusterId, List<Member> members)
             throws StartException, InterruptedException {
-        List<String> listed = urlsOfOthers(members);
-        PeerQueries.RemoteCluster other = first;
-        for (int round = 0; other != null && other.clusterId() != clusterId; round++) {
-            Member serving = startedAt(other, listed);
-            if (serving == null) {
-                return;
-            }
-            String reason = serving.name() + " (" + String.join(",", serving.peerUrls())
-                    + ") of --initial-cluster is a member of cluster " + MemberIdentity.hex(other.clusterId());
-            // The ID of an initial member depends on its URLs and the token.
-            boolean hasSameToken = other.members().stream()
-                    .anyMatch(old -> members.stream().anyMatch(member -> member.id() == old.id()));
-            if (hasSameToken || startedAt(other, self(members).peerUrls()) == null) {
-                throw new StartException("refusing to bootstrap a second cluster: " + reason
-                        + ", which runs and was bootstrapped with other flags. To join it, start with --auto-join, or"
-                        + " run etcdctl member add and start with --initial-cluster-state=existing. To replace it, stop"
-                        + " its members first");
-            }
-            if (!peers.mayHaveLeader(other.clusterId(), listed, BOOTSTRAP_LIMIT)) {
-                return;
-            }
+        Member serving = startedAt(other, urlsOfOthers(members));
+        if (serving == null) {
+            return;
+        }
+        String reason = serving.name() + " (" + String.join(",", serving.peerUrls())
+                + ") of --initial-cluster is a member of cluster " + MemberIdentity.hex(other.clusterId());
+        // The ID of an initial member depends on its URLs and the token.
+        boolean hasSameToken =
+                other.members().stream().anyMatch(old -> members.stream().anyMatch(member -> member.id() == old.id()));
+        if (hasSameToken || startedAt(other, self(members).peerUrls()) == null) {
+            throw new StartException("refusing to bootstrap a second cluster: " + reason
+                    + ", which runs and was bootstrapped with other flags. To join it, start with --auto-join, or"
+                    + " run etcdctl member add and start with --initial-cluster-state=existing. To replace it, stop"
+                    + " its members first");
+        }
+        PeerQueries.RemoteCluster running = other;
+        for (int round = 0; running == null || running.clusterId() != clusterId; round++) {
             if (round % ROUNDS_PER_WARNING == 0) {
-                LOG.warn("waiting to bootstrap a new cluster until the old one has lost its quorum: {}", reason);
+                LOG.warn(
+                        "waiting to bootstrap a new cluster until all members are replaced: {}. If that cluster is to"
+                                + " stay, add this member to it instead. If it has ended for good, restart this member",
+                        reason);
             }
             Thread.sleep(ROUND_MILLIS);
-            other = running(members);
+            running = running(members);
         }
     }
 

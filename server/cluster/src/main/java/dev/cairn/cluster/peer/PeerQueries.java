@@ -9,8 +9,6 @@ import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.member.repair.Presence;
-import dev.cairn.member.repair.RepairFormat;
 import dev.cairn.peers.PeerClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -87,30 +85,6 @@ public final class PeerQueries {
             }
         }
         throw new IOException("could not retrieve cluster information from the given URLs");
-    }
-
-    /**
-     * Returns false if members of this cluster respond at some of the URLs, and none of them has a leader. etcd does
-     * not tell, so it may have one. Blocks.
-     */
-    public boolean mayHaveLeader(long clusterId, List<String> urls, Duration limit) throws InterruptedException {
-        boolean anyIsLeaderless = false;
-        for (String url : urls) {
-            try {
-                PeerClient.Reply reply = wait(client.get(url, PeerRepairs.PRESENCE, limit), limit);
-                if (reply.status() != 200) {
-                    return true;
-                }
-                Presence presence = RepairFormat.presence(reply.body());
-                if (presence.clusterId() == clusterId && presence.hasLeader()) {
-                    return true;
-                }
-                anyIsLeaderless |= presence.clusterId() == clusterId;
-            } catch (PeerFailure | IOException e) {
-                LOG.debug("no presence from {}: {}", url, e.getMessage());
-            }
-        }
-        return !anyIsLeaderless;
     }
 
     /** The versions of a member; null when none of its URLs responds. Blocks. */

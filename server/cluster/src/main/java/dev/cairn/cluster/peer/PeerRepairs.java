@@ -60,7 +60,7 @@ public final class PeerRepairs implements Repair.Transport {
     /** Serves the token of the process, with which a peer or the member itself tests where a peer URL leads. */
     private static final String PROCESS = "/cairn/process";
 
-    static final String PRESENCE = "/cairn/presence";
+    private static final String PRESENCE = "/cairn/presence";
 
     /** Serves a challenge of {@link RootProofs}, or 204 if a proof would make no difference. */
     private static final String CHALLENGE = "/cairn/challenge";

@@ -73,8 +73,9 @@ public final class MemberTrim {
                 .toList()) {
             MemberListResponse cluster;
             try {
-                unconfirmed.addAll(list(endpoint, /* linearizable= */ false).getMembersList());
-                cluster = list(endpoint, /* linearizable= */ true);
+                unconfirmed.addAll(MembershipSteps.ofMember(list(endpoint, /* linearizable= */ false))
+                        .getMembersList());
+                cluster = MembershipSteps.ofMember(list(endpoint, /* linearizable= */ true));
             } catch (StatusRuntimeException e) {
                 if (!Retries.canPass(e.getStatus())) {
                     throw e;

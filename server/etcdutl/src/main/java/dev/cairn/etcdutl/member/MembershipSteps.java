@@ -43,7 +43,7 @@ public final class MembershipSteps {
     /** @param force whether the member may still serve */
     public void remove(MemberSelector selector, boolean mustExist, boolean force, PrintWriter out)
             throws IOException, InterruptedException {
-        MemberListResponse cluster = retries.run(this::list);
+        MemberListResponse cluster = retries.run(this::members);
         List<Member> members = cluster.getMembersList();
         Member member =
                 mustExist ? selector.require(members) : selector.find(members).orElse(null);
@@ -97,7 +97,7 @@ public final class MembershipSteps {
 
     /** Returns the remaining members. */
     private List<Member> removeAt(String endpoint, long id) throws IOException {
-        MemberListResponse list = list(endpoint);
+        MemberListResponse list = members(endpoint);
         if (list.getMembersList().stream().noneMatch(member -> member.getID() == id)) {
             return list.getMembersList();
         }
@@ -125,7 +125,7 @@ public final class MembershipSteps {
 
     /** Returns the members, including the learner. */
     private List<Member> addAt(String endpoint, String name, List<String> peerUrls) throws IOException {
-        List<Member> members = list(endpoint).getMembersList();
+        List<Member> members = members(endpoint).getMembersList();
         Member earlier = new MemberSelector(peerUrls, name)
                 .find(members)
                 .filter(member -> member.getIsLearner()
@@ -152,7 +152,7 @@ public final class MembershipSteps {
 
     public void promote(MemberSelector selector, PrintWriter out) throws IOException, InterruptedException {
         Member promoted = retries.run(endpoint -> {
-            Member member = selector.require(list(endpoint).getMembersList());
+            Member member = selector.require(members(endpoint).getMembersList());
             if (member.getIsLearner()) {
                 requireStarted(member);
                 MemberPromoteRequest request =
@@ -167,7 +167,7 @@ public final class MembershipSteps {
     /** Waits until each voter has served a linearizable request at one of its client URLs or at an endpoint. */
     public void awaitVoters(PrintWriter out) throws IOException, InterruptedException {
         MemberListResponse cluster = retries.run(endpoint -> {
-            MemberListResponse listed = list(endpoint);
+            MemberListResponse listed = members(endpoint);
             voters(listed.getMembersList()).forEach(MembershipSteps::requireStarted);
             return listed;
         });
@@ -250,6 +250,18 @@ public final class MembershipSteps {
 
     static List<Member> voters(List<Member> members) {
         return members.stream().filter(member -> !member.getIsLearner()).toList();
+    }
+
+    private MemberListResponse members(String endpoint) throws IOException {
+        return ofMember(list(endpoint));
+    }
+
+    /** A gRPC proxy lists the proxies, which have no IDs, in place of the members. */
+    static MemberListResponse ofMember(MemberListResponse list) throws IOException {
+        if (list.getMembersList().stream().anyMatch(member -> member.getID() == 0)) {
+            throw Retries.notYet("this is a gRPC proxy, which hides the members; --endpoints must name a member");
+        }
+        return list;
     }
 
     private MemberListResponse list(String endpoint) throws IOException {

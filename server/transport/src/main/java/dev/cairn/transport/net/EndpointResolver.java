@@ -85,7 +85,9 @@ public final class EndpointResolver extends NameResolverProvider {
     }
 
     public static EtcdUrl url(String endpoint) throws ConfigException {
-        return EtcdUrl.parse(hasScheme(endpoint) ? endpoint : "http://" + endpoint);
+        String url = hasScheme(endpoint) ? endpoint : "http://" + endpoint;
+        // As in etcd, an endpoint without a host is on this machine.
+        return EtcdUrl.parse(url.replaceFirst("^(https?://):", "$1localhost:"));
     }
 
     /** The URL of a Unix socket needs no slashes. */
