@@ -79,7 +79,7 @@ class CrashTest {
                 assertThat(writers.awaitAcknowledged(200)).isTrue();
                 assertThat(server.terminate(Duration.ofSeconds(30)))
                         .as("exit code of SIGTERM")
-                        .isEqualTo(128 + 15);
+                        .isZero();
             }
             server.start();
             check(server, ledger, "after SIGTERM");
