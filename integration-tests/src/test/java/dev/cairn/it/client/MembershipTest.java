@@ -287,11 +287,11 @@ class MembershipTest {
         }
 
         String move(long member) {
-            boolean header = client.maintenance()
+            // LeaderHintTest checks the response, which is empty in etcd 3.7.
+            client.maintenance()
                     .moveLeader(
-                            MoveLeaderRequest.newBuilder().setTargetID(member).build())
-                    .hasHeader();
-            return header ? "header" : "no header";
+                            MoveLeaderRequest.newBuilder().setTargetID(member).build());
+            return "ok";
         }
 
         String put() {

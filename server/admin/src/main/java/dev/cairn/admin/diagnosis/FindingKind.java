@@ -10,7 +10,7 @@ public enum FindingKind {
             "Critical: no endpoint responds within --command-timeout.",
             Runbook.MEMBER_DOWN,
             "Check the endpoints, the TLS options, DNS and the members' processes. etcd responds to no client if it"
-                    + " starts without a quorum."),
+                    + " starts without a quorum. Cairn serves /diagnosis on its --listen-metrics-urls even then."),
     SPLIT_CLUSTER(
             "Critical: a member of another cluster responds at the peer URL of a member.",
             Runbook.LOST_QUORUM,
