@@ -21,6 +21,8 @@ final class InboundFrames implements FrameReader.FrameListener {
     /** The client has raised the initial window of all streams, and they have not been told. */
     private boolean windowsChanged;
 
+    private int lastResetByClient;
+
     InboundFrames(
             IntObjectMap<ConnectionStream> streams,
             StreamOpener opener,
@@ -61,9 +63,14 @@ final class InboundFrames implements FrameReader.FrameListener {
             stream.data(data, flowBytes, endsStream);
         } else if (lifecycle.isIdle(id)) {
             throw Http2ProtocolException.ofConnection(Http2.PROTOCOL_ERROR, "DATA frame on idle stream");
-        } else if (!lifecycle.ignores(id) && !out.mayHaveReset(id)) {
+        } else if (!lifecycle.ignores(id) && !mayBeInFlight(id)) {
             throw Http2ProtocolException.ofStream(id, Http2.STREAM_CLOSED, "DATA frame on closed stream");
         }
+    }
+
+    /** Whether the client may have sent a frame of this closed stream before it knew of the end. */
+    private boolean mayBeInFlight(int id) {
+        return out.mayHaveReset(id) && id != lastResetByClient;
     }
 
     @Override
@@ -105,7 +112,7 @@ final class InboundFrames implements FrameReader.FrameListener {
             throw Http2ProtocolException.ofConnection(Http2.PROTOCOL_ERROR, "client stream ID must be odd");
         }
         if (!lifecycle.isIdle(id)) {
-            if (out.mayHaveReset(id) && decoded.method() == null) {
+            if (mayBeInFlight(id) && endsStream && decoded.method() == null) {
                 // These are the trailers of a request.
                 return;
             }
@@ -119,6 +126,7 @@ final class InboundFrames implements FrameReader.FrameListener {
 
     @Override
     public void reset(int id) throws Http2ProtocolException {
+        lastResetByClient = id;
         ConnectionStream stream = streams.get(id);
         if (stream != null) {
             stream.cancel(Status.CANCELLED.withDescription("call cancelled by client"));
