@@ -234,17 +234,17 @@ public final class RaftControl implements RaftGroup, ChangeListener {
         }
     }
 
-    /** Fails all later requests, and lets the Raft loop fail the pending ones in its next round. Any thread. */
+    /** Fails pending changes and all later requests. The Raft loop fails the others in its next round. Any thread. */
     public void refuse() {
-        stopped = true;
-    }
-
-    /** Fails all pending and all later requests. Called by the Raft loop, or after it has ended. */
-    public void stop() {
         stopped = true;
         for (Change change : List.copyOf(changes.values())) {
             fail(change, EtcdError.STOPPED);
         }
+    }
+
+    /** Fails all pending and all later requests. Called by the Raft loop, or after it has ended. */
+    public void stop() {
+        refuse();
         takeNew();
         queries.forEach(query -> query.completion().fail(EtcdError.STOPPED));
         queries.clear();
