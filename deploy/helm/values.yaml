@@ -171,6 +171,8 @@ networkPolicy:
 # Lets a drain evict one member at a time.
 pdb:
   create: true
+  # AlwaysAllow also lets a drain evict pods that are not ready while others are down, as during an election.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
 
 metrics:
   # Annotates the pods for Prometheus.
@@ -260,9 +262,14 @@ extraVolumeMounts: []
 initContainers: []
 sidecars: []
 
-# The pods of the job that removes members, and of "helm test". They share nodeSelector, tolerations and the security
-# contexts with the members.
+# The pods of the jobs that declare the intended members, and of "helm test". They share nodeSelector, tolerations and
+# the security contexts with the members.
 hooks:
+  # False leaves out the job that runs before an upgrade, and the test. Do not lower replicaCount then. The job that runs
+  # beside the pods stays, because new members need it.
+  enabled: true
+  # Lets that job delete outdated pods while no pod is ready. It gets a role for the pods of the members.
+  restartStuckPods: true
   podLabels: {}
   podAnnotations: {}
   resources:

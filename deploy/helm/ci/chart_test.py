@@ -42,10 +42,10 @@ def example(name, *options):
 
 
 def pods(objects):
-    """Returns the pods and the templates of pods, by the kind of their object."""
+    """Returns the pods and the templates of pods, by the kind of their object. The hook's job has the kind "Hook"."""
     return {
-        each["kind"]: each["spec"].get("template", each)
-        for each in objects.values()
+        "Hook" if key.endswith("-trim") else each["kind"]: each["spec"].get("template", each)
+        for key, each in objects.items()
         if each["kind"] in ("StatefulSet", "Job", "Pod")
     }
 
@@ -85,7 +85,7 @@ class ExamplesTest(unittest.TestCase):
             self.assertEqual(example(name), example(name, "--is-upgrade"))
 
     def test_no_template_depends_on_the_cluster_or_on_chance(self):
-        forbidden = r"\b(lookup|IsInstall|IsUpgrade|Release\.Revision|Capabilities|now|uuidv4|(rand|gen)[A-Z]\w+)\b"
+        forbidden = r"\b(lookup|IsInstall|IsUpgrade|Release\.Revision|now|uuidv4|(rand|gen)[A-Z]\w+)\b"
         for template in (CHART / "templates").iterdir():
             self.assertEqual(re.findall(forbidden, template.read_text()), [], template)
 
@@ -98,13 +98,14 @@ class ExamplesTest(unittest.TestCase):
     def test_the_hook_keeps_exactly_the_listed_members(self):
         objects = example("secrets")
         members = objects["ConfigMap/r-etcd-members"]["data"]["ETCD_INITIAL_CLUSTER"]
-        self.assertIn(f"--keep={members}", containers(pods(objects)["Job"])[0]["args"])
+        for job in "Hook", "Job":
+            self.assertEqual(f"--keep={members}", containers(pods(objects)[job])[0]["args"][0])
         own = variables(containers(pods(objects)["StatefulSet"])[0])
         entry = f"{own['ETCD_NAME']}={own['ETCD_INITIAL_ADVERTISE_PEER_URLS']}"
         self.assertEqual(members.split(","), [entry.replace("$(POD_NAME)", f"r-etcd-{n}") for n in range(5)])
 
     def test_the_hook_also_asks_the_pods_that_go(self):
-        arguments = containers(pods(example("minimal"))["Job"])[0]["args"]
+        arguments = containers(pods(example("minimal"))["Hook"])[0]["args"]
         urls = (f"http://r-etcd-{n}.r-etcd-headless.space.svc.cluster.local:2379" for n in range(5))
         self.assertIn(f"--endpoints={','.join(urls)}", arguments)
 
@@ -123,19 +124,50 @@ class ExamplesTest(unittest.TestCase):
             objects["Service/r-etcd-headless"]["spec"]["selector"],
             objects["PodDisruptionBudget/r-etcd"]["spec"]["selector"]["matchLabels"],
             objects["PodMonitor/r-etcd"]["spec"]["selector"]["matchLabels"],
-            # Bitnami's chart 8, during a move.
-            {"app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": "r"},
         ]
         labels = {kind: pod["metadata"]["labels"].items() for kind, pod in pods(objects).items()}
-        self.assertEqual(len(labels), 3)
+        self.assertEqual(len(labels), 4)
         for selector in selectors:
             self.assertEqual([kind for kind in labels if selector.items() <= labels[kind]], ["StatefulSet"])
 
     def test_the_network_policy_admits_the_hooks(self):
         objects = example("operators")
         clients = objects["NetworkPolicy/r-etcd"]["spec"]["ingress"][1]["from"][0]["podSelector"]["matchLabels"]
-        for kind in "Job", "Pod":
+        for kind in "Hook", "Job", "Pod":
             self.assertLessEqual(clients.items(), pods(objects)[kind]["metadata"]["labels"].items())
+
+    def test_the_peer_port_admits_the_members_and_the_jobs(self):
+        objects = example("operators")
+        sources = objects["NetworkPolicy/r-etcd"]["spec"]["ingress"][0]["from"]
+        admitted = {
+            kind
+            for kind, pod in pods(objects).items()
+            for source in sources
+            if source["podSelector"]["matchLabels"].items() <= pod["metadata"]["labels"].items()
+        }
+        self.assertEqual(admitted, {"StatefulSet", "Hook", "Job"})
+
+    def test_the_services_select_the_pods_of_bitnamis_chart_8(self):
+        for name in "r-etcd", "r-etcd-headless":
+            selector = example("operators")[f"Service/{name}"]["spec"]["selector"]
+            self.assertEqual(selector, {"app.kubernetes.io/name": "etcd", "app.kubernetes.io/instance": "r"})
+
+    def test_the_job_gets_a_new_name_whenever_the_pods_change(self):
+        changes = "logLevel=info", "logLevel=debug", "replicaCount=5", "image.tag=other", "hooks.podLabels.a=b"
+        names = {key for each in changes for key in render(PASSWORD, f"--set={each}") if key.startswith("Job/r-etcd-trim-")}
+        self.assertEqual(len(names), len(changes))
+
+    def test_the_hooks_and_the_role_can_be_turned_off(self):
+        objects = render(PASSWORD, "--set=hooks.enabled=false,hooks.restartStuckPods=false")
+        self.assertNotIn("helm.sh/hook", str(objects))
+        self.assertNotIn("Role/r-etcd-trim", objects)
+        self.assertEqual([pod["spec"]["automountServiceAccountToken"] for pod in pods(objects).values()], [False] * 2)
+
+    def test_openshift_is_detected_only_on_request(self):
+        auto, api = "--set=global.compatibility.openshift.adaptSecurityContext=auto", "-a=security.openshift.io/v1"
+        for options, has_user in ([auto, api], False), ([auto], True), ([api], True):
+            context = pods(render(PASSWORD, *options))["StatefulSet"]["spec"]["securityContext"]
+            self.assertEqual("runAsUser" in context, has_user)
 
     def test_all_pods_are_restricted(self):
         for name in EXAMPLES:

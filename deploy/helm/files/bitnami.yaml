@@ -19,7 +19,7 @@
   accept: [Retain]
   advice: a cluster that was shrunk while it was down needs the PersistentVolumeClaims again; delete them by hand
 - values: [preUpgradeJob]
-  advice: set hooks.*, or skip the job with --no-hooks
+  advice: set hooks.enabled and the other values of hooks
 - values: [podManagementPolicy]
   accept: [Parallel]
   advice: no member is ready until a quorum has started

@@ -45,20 +45,7 @@ ETCDCTL_ENDPOINTS: {{ $clientUrl }}
 {{- include "etcd.clientTls" . }}
 {{- end }}
 
-{{- if $secrets.peer }}
-ETCD_PEER_CERT_FILE: /etc/etcd/peer/{{ $auth.peer.certFilename }}
-ETCD_PEER_KEY_FILE: /etc/etcd/peer/{{ $auth.peer.certKeyFilename }}
-ETCD_PEER_TRUSTED_CA_FILE: /etc/etcd/peer/{{ $auth.peer.caFilename }}
-ETCD_PEER_CLIENT_CERT_AUTH: true
-{{- /*
-A peer proves itself by a name in the certificate that all members share. Its address proves nothing: after a restart,
-DNS caches give the former address for half a minute, during which the others would refuse the member.
-*/}}
-ETCD_PEER_CERT_ALLOWED_HOSTNAME: {{ include "etcd.fullname" . }}-0.{{ include "etcd.domain" . }}
-ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION: true
-{{- else if $auth.peer.secureTransport }}
-ETCD_PEER_AUTO_TLS: true
-{{- end }}
+{{- include "etcd.peerTls" . }}
 
 {{- with .Values.backup }}
 {{- if .enabled }}
@@ -76,6 +63,25 @@ ETCD_BACKUP_KEY_FILE: /etc/etcd/backup/{{ .encryption.filename }}
 {{- if and (or .enabled $.Values.restore.source) (not .useInstanceMetadata) }}
 AWS_EC2_METADATA_DISABLED: true
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The variables with which a member, or a job, proves itself at the peer port. */}}
+{{- define "etcd.peerTls" -}}
+{{- $auth := .Values.auth }}
+{{- if (include "etcd.secrets" . | fromYaml).peer }}
+ETCD_PEER_CERT_FILE: /etc/etcd/peer/{{ $auth.peer.certFilename }}
+ETCD_PEER_KEY_FILE: /etc/etcd/peer/{{ $auth.peer.certKeyFilename }}
+ETCD_PEER_TRUSTED_CA_FILE: /etc/etcd/peer/{{ $auth.peer.caFilename }}
+ETCD_PEER_CLIENT_CERT_AUTH: true
+{{- /*
+A peer proves itself by a name in the certificate that all members share. Its address proves nothing: after a restart,
+DNS caches give the former address for half a minute, during which the others would refuse the member.
+*/}}
+ETCD_PEER_CERT_ALLOWED_HOSTNAME: {{ include "etcd.fullname" . }}-0.{{ include "etcd.domain" . }}
+ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION: true
+{{- else if $auth.peer.secureTransport }}
+ETCD_PEER_AUTO_TLS: true
 {{- end }}
 {{- end }}
 

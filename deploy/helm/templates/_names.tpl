@@ -19,9 +19,17 @@ get this definition too: it must work for any chart.
 {{ include "etcd.fullname" . }}
 {{- end }}
 
-{{- define "etcd.selector" -}}
+{{/*
+The services also select the pods of Bitnami's chart 8, which have no component. Helm changes the services even if
+Kubernetes then refuses the StatefulSet.
+*/}}
+{{- define "etcd.serviceSelector" -}}
 app.kubernetes.io/name: {{ include "etcd.name" . | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "etcd.selector" -}}
+{{ include "etcd.serviceSelector" . }}
 app.kubernetes.io/component: etcd
 {{- end }}
 

@@ -1,8 +1,7 @@
 {{/* What the pods of the members, of the hook and of the test have in common. */}}
 
 {{- define "etcd.podSettings" -}}
-automountServiceAccountToken: false
-{{- /* A service named "etcd" would add variables such as ETCD_PORT, of which the server warns. */}}
+{{- /* A service named "etcd" would add variables such as ETCD_PORT, of which the server warns. */ -}}
 enableServiceLinks: false
 {{- with concat ((.Values.global).imagePullSecrets | default list) (.Values.image.pullSecrets | default list) }}
 imagePullSecrets:
@@ -31,7 +30,8 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- define "etcd.securityContext" -}}
 {{- $context := last . }}
 {{- $global := (first .).Values.global }}
-{{- if eq (toString ((($global).compatibility).openshift).adaptSecurityContext) "force" }}
+{{- $adapts := toString ((($global).compatibility).openshift).adaptSecurityContext }}
+{{- if or (eq $adapts "force") (and (eq $adapts "auto") ((first .).Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
 {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
 {{- end }}
 {{- if $context.enabled }}
@@ -62,8 +62,9 @@ root:
 {{- range $port := list "client" "peer" }}
 {{- $tls := get $auth $port }}
 {{- if and $tls.secureTransport (not $tls.useAutoTLS) }}
+{{- $issued := printf "%s-%s-tls" (include "etcd.fullname" $) (eq $port "client" | ternary "server" $port) }}
 {{ $port }}:
-  secretName: {{ tpl ($tls.existingSecret | default (printf "%s-%s-tls" (include "etcd.fullname" $) $port)) $ | quote }}
+  secretName: {{ tpl ($tls.existingSecret | default $issued) $ | quote }}
 {{- end }}
 {{- end }}
 {{- if and $auth.token.enabled $auth.token.privateKey.existingSecret }}
@@ -119,7 +120,7 @@ ETCDCTL_KEY: /etc/etcd/client/{{ .certKeyFilename }}
 
 {{/*
 The labels of the pod of a hook. Takes the root and the hook's name. The label "name" differs from that of the members,
-because the services of Bitnami's chart 8, which still exist during a move, select no component.
+because the services select no component.
 */}}
 {{- define "etcd.hookLabels" -}}
 {{- $root := first . }}

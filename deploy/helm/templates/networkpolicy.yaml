@@ -11,6 +11,11 @@ spec:
     - from:
         - podSelector:
             matchLabels: {{- include "etcd.selector" . | nindent 14 }}
+        # The jobs ask there whether a member runs.
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: {{ include "etcd.name" . }}-trim
+              app.kubernetes.io/instance: {{ quote .Release.Name }}
       ports:
         - port: {{ .Values.containerPorts.peer }}
         - port: {{ .Values.containerPorts.client }}

@@ -5,6 +5,7 @@ metadata: {{- include "etcd.metadata" (dict "root" .) | nindent 2 }}
 spec:
   # Five members would survive two evictions, but then no failure during a drain.
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: {{ .Values.pdb.unhealthyPodEvictionPolicy | default "IfHealthyBudget" }}
   selector:
     matchLabels: {{- include "etcd.selector" . | nindent 6 }}
 {{- end }}

@@ -7,7 +7,7 @@ spec:
   clusterIP: None
   # Members have to find each other before they are ready.
   publishNotReadyAddresses: true
-  selector: {{- include "etcd.selector" . | nindent 4 }}
+  selector: {{- include "etcd.serviceSelector" . | nindent 4 }}
   ports:
     {{- range list "client" "peer" }}
     - name: {{ . }}
@@ -31,7 +31,7 @@ spec:
   {{- if eq $service.type "LoadBalancer" }}
   {{- pick $service "loadBalancerClass" "loadBalancerSourceRanges" | include "etcd.withoutEmpty" | nindent 2 }}
   {{- end }}
-  selector: {{- include "etcd.selector" . | nindent 4 }}
+  selector: {{- include "etcd.serviceSelector" . | nindent 4 }}
   ports:
     - name: client
       port: {{ include "etcd.servicePort" . }}

@@ -27,6 +27,7 @@ spec:
       annotations: {{- include "etcd.merge" (list . .Values.podAnnotations $annotations) | nindent 8 }}
     spec:
       {{- include "etcd.podSettings" . | nindent 6 }}
+      automountServiceAccountToken: false
       serviceAccountName: {{ include "etcd.serviceAccount" . | quote }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 60 }}
       {{- $ownNode := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $selector) }}

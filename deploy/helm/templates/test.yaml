@@ -2,6 +2,7 @@
 "helm test": root can read through the service and from each member, and the doctor finds nothing critical. Its warnings
 (status 2) are only printed, because some of them outlast their cause by ten minutes.
 */}}
+{{- if dig "enabled" true .Values.hooks }}
 {{- $secrets := pick (include "etcd.secrets" . | fromYaml) "root" "client" }}
 {{- $endpoints := include "etcd.endpoints" (list . .Values.replicaCount) }}
 {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" -}}
@@ -14,6 +15,7 @@ metadata:
   annotations: {{- include "etcd.merge" (list . $hook .Values.hooks.podAnnotations .Values.commonAnnotations) | nindent 4 }}
 spec:
   {{- include "etcd.podSettings" . | nindent 2 }}
+  automountServiceAccountToken: false
   restartPolicy: Never
   activeDeadlineSeconds: 600
   containers:
@@ -39,3 +41,4 @@ spec:
       resources: {{- toYaml .Values.hooks.resources | nindent 8 }}
       volumeMounts: {{- include "etcd.volumeMounts" $secrets | nindent 8 }}
   volumes: {{- include "etcd.volumes" $secrets | nindent 4 }}
+{{- end }}

@@ -4,7 +4,11 @@ line for each fault, so that one run reports all of them.
 */}}
 
 {{- define "etcd.faults.cluster" }}
-{{- if not (has (int .Values.replicaCount) (list 1 3 5)) }}
+{{- if lt (int .Values.replicaCount) 1 }}
+replicaCount must be 1, 3 or 5: a cluster cannot remove its last member; to stop it and keep the volumes, uninstall the release
+{{- else if gt (int .Values.replicaCount) 5 }}
+replicaCount must be 1, 3 or 5: more members slow down each write
+{{- else if not (has (int .Values.replicaCount) (list 1 3 5)) }}
 replicaCount must be 1, 3 or 5: an even number survives no more failures than the odd number below it
 {{- end }}
 {{- $name := include "etcd.fullname" . }}
@@ -52,6 +56,11 @@ service.clusterIP=None requires service.type=ClusterIP
 {{- with .Values.persistentVolumeClaimRetentionPolicy }}
 {{- if and (not .enabled) (eq .whenDeleted "Delete") }}
 persistentVolumeClaimRetentionPolicy.whenDeleted would have no effect without persistentVolumeClaimRetentionPolicy.enabled=true
+{{- end }}
+{{- end }}
+{{- with (((.Values.global).compatibility).openshift).adaptSecurityContext }}
+{{- if not (has . (list "auto" "force" "disabled")) }}
+global.compatibility.openshift.adaptSecurityContext must be auto, force or disabled
 {{- end }}
 {{- end }}
 {{- range $probe := list "startupProbe" "livenessProbe" }}

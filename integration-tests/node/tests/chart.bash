@@ -24,7 +24,7 @@ test_release() {
         helm upgrade "$RELEASE" "$CHART" --reset-then-reuse-values --set containerPorts.peer=12380
 
     say 'a rollback removes the members that an upgrade has added'
-    follow 'Grow and shrink.1'
+    follow 'Grow, shrink and upgrade.1'
     within 120 has_voters 5
     # Without a number, Helm would choose revision 3, which the hook has refused.
     helm rollback "$RELEASE" 2 --wait
@@ -38,7 +38,41 @@ test_release() {
     has_value greeting hello
 
     follow Uninstall.1 Uninstall.2
-    [ -z "$(kubectl get statefulsets,services,persistentvolumeclaims --output name)" ]
+    within 60 has_no statefulsets,services,persistentvolumeclaims,jobs,pods
+}
+
+has_no() {
+    [ -z "$(kubectl get "$1" --output name)" ]
+}
+
+has_waiting_member() {
+    [[ $(kubectl logs --selector app.kubernetes.io/name=etcd) == *'join: waiting'* ]]
+}
+
+test_mistakes() {
+    enter mistakes restricted
+    login=''
+    echo "$SHARED_NODE" >values.yaml
+    local install=(helm install "$RELEASE" "$CHART" --values values.yaml --set auth.rbac.create=false)
+
+    say 'a wrong image is corrected'
+    "${install[@]}" --set image.tag=wrong >/dev/null
+    within 60 kubectl get pods "$NAME-"{0,1,2}
+    change --set image.tag= --wait
+    within 120 has_voters 3
+    follow Uninstall.1 Uninstall.2
+
+    say 'only one of three members fits'
+    "${install[@]}" --set podAntiAffinityPreset=hard >/dev/null
+    within 120 has_waiting_member
+    change --set replicaCount=1 --wait
+    within 120 has_voters 1
+
+    say 'users are turned on, and that is rolled back'
+    change --set auth.rbac.create=true,auth.rbac.rootPassword=secret --wait
+    helm rollback "$RELEASE" 2 --wait
+    login=root:secret within 60 has_voters 1
+    follow Uninstall.1 Uninstall.2
 }
 
 # apply COUNT
@@ -69,4 +103,4 @@ test_template() {
     kubectl delete namespace template
 }
 
-for part in ${TEST_PARTS:-release template}; do "test_$part"; done
+for part in ${TEST_PARTS:-release mistakes template}; do "test_$part"; done

@@ -79,6 +79,9 @@ public enum Operation {
     QUOTA_LIST("cairnpb.Admin/QuotaList", Rule.AUTHENTICATED, Rule.OPEN),
     QUOTA_SET("cairnpb.Admin/QuotaSet", Rule.ADMIN, Rule.OPEN),
     AUDIT_TAIL("cairnpb.Admin/AuditTail", Rule.ADMIN, Rule.OPEN),
+    MEMBERS_DECLARE("cairnpb.Admin/MembersDeclare", Rule.ADMIN, Rule.OPEN),
+    /** Open, so that a deployment without root's password can tell that it has nothing to change. */
+    MEMBERS_COMPARE("cairnpb.Admin/MembersCompare", Rule.OPEN, Rule.OPEN),
     IDENTITY("cairnpb.Admin/Identity", Rule.NAMED, Rule.OPEN),
     OVERVIEW("cairnpb.Admin/Overview", Rule.AUTHENTICATED, Rule.OPEN),
     /** Open, because a login needs a quorum. The response has more detail for those who may call the next two. */
@@ -161,7 +164,15 @@ public enum Operation {
      */
     public boolean changesCluster() {
         return switch (this) {
-            case COMPACT, MEMBER_ADD, MEMBER_REMOVE, MEMBER_UPDATE, MEMBER_PROMOTE, ALARM, DOWNGRADE, QUOTA_SET -> true;
+            case COMPACT,
+                    MEMBER_ADD,
+                    MEMBER_REMOVE,
+                    MEMBER_UPDATE,
+                    MEMBER_PROMOTE,
+                    ALARM,
+                    DOWNGRADE,
+                    QUOTA_SET,
+                    MEMBERS_DECLARE -> true;
             default -> false;
         };
     }

@@ -146,6 +146,9 @@ final class JoinFaults implements MembershipFaults {
             oldCopy = before.get(0).volume().copy();
         }
         int of = round;
+        if (random.nextInt(3) == 0) {
+            rollBackLater(set.size());
+        }
         set.resize(size, () -> {
             // A trim may outlast the faults.
             if (of != round) {
@@ -159,7 +162,18 @@ final class JoinFaults implements MembershipFaults {
             if (plan.staleNames() && random.nextBoolean()) {
                 before.forEach(this::mislead);
             }
-            later(2 * SECOND + random.nextLong(10 * SECOND), this::resize);
+        });
+        when(() -> !set.isTrimming(), () -> later(2 * SECOND + random.nextLong(10 * SECOND), this::resize));
+    }
+
+    /** Interrupts the change that begins now: in its trim, while machines start or stop, or while members join. */
+    private void rollBackLater(int size) {
+        int changes = set.changes();
+        later(random.nextLong(random.nextBoolean() ? SECOND : 8 * SECOND), () -> {
+            // A trim may have removed voters already, so the lost volumes might then be those of a quorum.
+            if (set.changes() <= changes + 1 && ailing.isEmpty()) {
+                set.resize(size, () -> {});
+            }
         });
     }
 

@@ -15,12 +15,8 @@ final class Operator {
     static final long PATIENCE_NANOS = 45_000_000_000L;
 
     enum Remedy {
-        /** A listed member was removed while it served, and stays out until it is restarted. */
-        RESTART_REMOVED,
         /** A member waits for machines that only its outdated list names. */
         RESTART_WITH_NEW_LIST,
-        /** A member that is not listed was added after the last trim. */
-        TRIM,
         /**
          * A member belongs to a cluster that never had a quorum. The others have bootstrapped another one, or all that
          * had its first entries are gone.
@@ -29,8 +25,7 @@ final class Operator {
         /** A member has recognized that its volume is a copy from before the cluster grew. */
         DELETE_COPY,
         /**
-         * The others need a machine that is no longer listed. It has joined after the trim, may have bootstrapped, or
-         * has the only data.
+         * The others need a machine that is no longer listed. It may have bootstrapped, or has the only data.
          */
         GROW_AGAIN
     }
@@ -77,8 +72,6 @@ final class Operator {
             SimSupervision supervision = machine.supervision();
             if (process != null && (isSuperseded(process) || hasLostAllInitialMembers())) {
                 apply(Remedy.DELETE_VOLUME, () -> machine.volume().replace(true));
-            } else if (supervision != null && supervision.isRetired()) {
-                apply(Remedy.RESTART_REMOVED, () -> machine.crashFor(0));
             } else if (supervision != null && supervision.hasOldCopy()) {
                 apply(Remedy.DELETE_COPY, () -> machine.volume().replace(true));
             } else if (process == null && awaitsListedPeers(supervision) && machine.hasOutdatedFlags()) {
@@ -88,9 +81,7 @@ final class Operator {
         if (set.isChanging() && (!set.isTrimming() || simulation.anyLeader() != null)) {
             return;
         }
-        if (hasUntrimmedMember() && simulation.anyLeader() != null) {
-            apply(Remedy.TRIM, () -> set.resize(set.size(), () -> {}));
-        } else if (hasUntrimmedMember() || awaitsFormerPeer() || hasStoppedAllWithData()) {
+        if ((hasUntrimmedMember() && simulation.anyLeader() == null) || awaitsFormerPeer() || hasStoppedAllWithData()) {
             apply(Remedy.GROW_AGAIN, () -> set.resize(set.machines().size(), () -> {}));
         }
     }

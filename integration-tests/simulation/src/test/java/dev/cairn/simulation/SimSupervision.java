@@ -1,8 +1,9 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.api.StartException;
-import dev.cairn.member.repair.Obstacle;
+import dev.cairn.member.repair.BootstrapPlan;
 import dev.cairn.member.repair.Presence;
+import dev.cairn.member.repair.Refusal;
 import dev.cairn.member.repair.Repair;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
@@ -12,6 +13,8 @@ import dev.cairn.telemetry.metrics.RepairMetrics;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -84,6 +87,11 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         machine.pausedForRepair();
         listening = listens;
         return new Supervisor.Pause(this, () -> listening = false);
+    }
+
+    @Override
+    public CompletableFuture<Optional<Refusal>> consultBackups(BootstrapPlan plan) {
+        return CompletableFuture.completedFuture(Optional.empty());
     }
 
     @Override
@@ -173,11 +181,6 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
     /** The main thread stops for this long when it next hears of a peer. The peer port still answers. */
     void stallAfterNextAnswer(long nanos) {
         stallNanos = nanos;
-    }
-
-    /** Whether the member was removed while it served, and stays out until it is restarted. */
-    boolean isRetired() {
-        return listening && waitingFor().contains(Obstacle.RETIRED.with().text());
     }
 
     /** Whether the member bootstraps no cluster because a member of an earlier list may have done so. */

@@ -2,9 +2,11 @@ package dev.cairn.simulation;
 
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.member.membership.Reconfiguration;
+import dev.cairn.mvcc.range.StoreResponse;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -14,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands for {@code etcdutl member trim --if-running}: removes the members that are not to stay, one at a time.
- * Learners go first, and then the voters that are down. A voter goes only while all that stay serve, and are a quorum.
+ * Stands for {@code etcdutl member trim --if-running}: declares the intended members, and removes the others, one at a
+ * time. Learners go first, and then the voters that are down. A voter goes only while all that stay serve, and are a quorum.
  */
 final class SimTrim {
     private final Simulation simulation;
@@ -24,6 +26,8 @@ final class SimTrim {
 
     /** The process whose response to a removal is awaited; null if there is none. */
     private @Nullable SimProcess asked;
+
+    private boolean hasDeclared;
 
     SimTrim(Simulation simulation, World world, List<String> keptUrls) {
         this.simulation = simulation;
@@ -39,6 +43,10 @@ final class SimTrim {
         SimProcess leader = simulation.anyLeader();
         if (leader == null || !leader.member().serves() || !hasQuorum(leader, voters(leader))) {
             return !world.clusters().hasServed();
+        }
+        if (!hasDeclared) {
+            declare(leader);
+            return false;
         }
         Member leaving = leader.cluster.view().members().stream()
                 .filter(member -> !member.hasAnyOf(keptUrls))
@@ -59,6 +67,21 @@ final class SimTrim {
             }
         }
         return false;
+    }
+
+    private void declare(SimProcess leader) {
+        if (kept(leader).isEmpty()) {
+            return;
+        }
+        world.scheduler().note("trim declares " + keptUrls);
+        asked = leader;
+        Completion<StoreResponse> then = Completion.of(
+                result -> {
+                    asked = null;
+                    hasDeclared = true;
+                },
+                error -> asked = null);
+        leader.core.replication().internalProposer().propose(new IntendedMembers(keptUrls).proposal(), then);
     }
 
     private boolean mayLeave(SimProcess leader, Member voter) {

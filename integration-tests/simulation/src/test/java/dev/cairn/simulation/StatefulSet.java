@@ -3,7 +3,10 @@ package dev.cairn.simulation;
 import dev.cairn.member.membership.Member;
 import dev.cairn.simulation.plan.Joins;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -11,11 +14,13 @@ import org.jspecify.annotations.Nullable;
  * Runs one, three or five machines with {@code --auto-join}, as the chart does. A change of the size has four steps:
  *
  * <ol>
- *   <li>{@link SimTrim} removes the surplus members. While no cluster has served, it does nothing.
+ *   <li>{@link SimTrim} declares the list, and removes the surplus members. While no cluster has served, it does nothing.
  *   <li>The list changes. Each process keeps the list with which it has started.
  *   <li>New machines start, and surplus ones stop and keep their volumes, each after a delay of its own.
- *   <li>{@link SimTrim} runs again, for the members that have joined meanwhile.
+ *   <li>{@link SimTrim} runs again beside that, in case no cluster has served at the first step.
  * </ol>
+ *
+ * <p>Another change may interrupt it at any step, as a rollback does.
  */
 final class StatefulSet {
     private static final long TRIM_STEP_NANOS = 300_000_000;
@@ -31,6 +36,8 @@ final class StatefulSet {
 
     /** The machines that have ever been listed, in the order of their names. */
     private final List<SimMember> machines = new ArrayList<>();
+
+    private final Set<SimMember> running = new HashSet<>();
 
     private int size;
 
@@ -100,7 +107,7 @@ final class StatefulSet {
     void install() {
         target = plan.size();
         changing = true;
-        scheduler.after(relist(), "installed", () -> changing = false);
+        settle(relist());
     }
 
     /** Whether a change is under way that has not touched the list yet, so that another one may take its place. */
@@ -108,33 +115,32 @@ final class StatefulSet {
         return trimming != null;
     }
 
-    /** Call it only while no other change is under way, or while that one {@link #isTrimming}. */
+    /** Takes the place of the change that is under way, if there is one. */
     void resize(int newSize, Runnable whenListed) {
         scheduler.note("resize from " + size + " to " + newSize);
         target = newSize;
         changing = true;
-        Runnable apply = () -> {
+        SimTrim trim = new SimTrim(simulation, world, urls(newSize));
+        trimming = trim;
+        trim(trim, () -> {
             changes++;
-            long nanos = relist();
+            settle(relist());
             whenListed.run();
-            scheduler.after(nanos, "resized", () -> {
-                changing = false;
-                trimAgain(new SimTrim(simulation, world, urls(size)), changes);
-            });
-        };
-        trimming = newSize < size ? new SimTrim(simulation, world, urls(newSize)) : null;
-        if (trimming != null) {
-            trim(trimming, apply);
-        } else {
-            apply.run();
-        }
+        });
+    }
+
+    private void settle(long nanos) {
+        int change = changes;
+        trimAgain(new SimTrim(simulation, world, urls(size)), change);
+        scheduler.after(nanos, "resized", () -> changing &= change != changes || trimming != null);
     }
 
     private void trim(SimTrim trim, Runnable then) {
         if (trim != trimming) {
             return;
         }
-        if (trim.step()) {
+        // A growth needs no quorum, and may be what brings it back.
+        if (trim.step() || (simulation.anyLeader() == null && !hasSurplus())) {
             trimming = null;
             then.run();
         } else {
@@ -142,9 +148,18 @@ final class StatefulSet {
         }
     }
 
-    /** The next change ends this step, as the next upgrade of a release ends the hook of the last. */
+    private boolean hasSurplus() {
+        return target < size
+                || machines.stream()
+                        .map(SimMember::process)
+                        .filter(Objects::nonNull)
+                        .flatMap(process -> process.cluster.view().members().stream())
+                        .anyMatch(member -> !member.hasAnyOf(urls(target)));
+    }
+
+    /** It waits for a cluster. The next change ends it, as the next upgrade of a release deletes the job of the last. */
     private void trimAgain(SimTrim trim, int change) {
-        if (change == changes && !changing && !trim.step()) {
+        if (change == changes && trimming == null && !(world.clusters().hasServed() && trim.step())) {
             scheduler.after(TRIM_STEP_NANOS, "trim", () -> trimAgain(trim, change));
         }
     }
@@ -168,7 +183,8 @@ final class StatefulSet {
             }
             if (i >= Math.min(before, size)) {
                 long nanos = random.nextLong(1_000_000 * plan.lateMillisMax());
-                scheduler.after(nanos, "machine", i < size ? machine::reinstate : machine::retire);
+                int ordinal = i;
+                scheduler.after(nanos, "machine", () -> converge(ordinal));
                 longest = Math.max(longest, nanos);
             }
         }
@@ -176,6 +192,16 @@ final class StatefulSet {
             settledNanos = scheduler.now() + longest + LATE_REQUEST_NANOS;
         }
         return longest;
+    }
+
+    /** Starts or stops a machine according to the list at this time, which a later change may have replaced. */
+    private void converge(int ordinal) {
+        SimMember machine = machines.get(ordinal);
+        if (ordinal < size && running.add(machine)) {
+            machine.reinstate();
+        } else if (ordinal >= size && running.remove(machine)) {
+            machine.retire();
+        }
     }
 
     private static List<String> urls(int size) {

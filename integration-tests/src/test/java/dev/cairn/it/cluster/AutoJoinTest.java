@@ -6,18 +6,23 @@ import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.crash.DataFiles;
+import dev.cairn.it.kit.Command;
 import dev.cairn.it.kit.PeerTlsMode;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.TcpRelay;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -110,6 +115,89 @@ class AutoJoinTest {
             assertThat(cluster.ctlUntilDone(1, ROOT, "get", "key")).contains("value");
             assertThat(cluster.ctl(1, "--user=root:another", "get", "key").err())
                     .contains("authentication failed");
+        }
+    }
+
+    private static void trim(ProcessCluster cluster, int count) {
+        String keep = IntStream.range(0, count)
+                .mapToObj(i -> "m" + i + "=" + cluster.member(i).peerUrl())
+                .collect(Collectors.joining(",", "--keep=", ""));
+        Command.etcdutl(
+                        "member",
+                        "trim",
+                        keep,
+                        "--endpoints=" + cluster.member(0).clientUrl())
+                .success();
+    }
+
+    private static long joins(ServerProcess member) {
+        return member.log().lines().filter(line -> line.contains(JOINED)).count();
+    }
+
+    @Test
+    void shouldAdmitOnlyIntendedMembersAndTakeBackARemovedOneWhileItRuns() {
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(FLAG), ours())) {
+            trim(cluster, 1);
+            cluster.member(0).kill();
+            cluster.start(0);
+            ServerProcess second = cluster.member(cluster.prepare(ours()));
+            begin(second.withFlags(cluster.flags(1, "new", FLAG)));
+            awaitLine(second, "the intended members are " + cluster.member(0).peerUrl());
+            assertVoters(cluster, 1);
+
+            trim(cluster, 2);
+            awaitLine(second, JOINED);
+            trim(cluster, 1);
+            awaitLine(second, "this member has been removed from its cluster");
+            assertVoters(cluster, 1);
+
+            trim(cluster, 2);
+            second.await("its second join", LIMIT, () -> joins(second) == 2);
+            assertVoters(cluster, 2);
+        }
+    }
+
+    @Test
+    void shouldBootstrapBesideTheBackupsOfAnotherClusterButNotBesideItsOwn() throws IOException {
+        Path backups = directory.resolve("backups");
+        String[] flags = {FLAG, "--backup-dir=" + backups};
+        try (ProcessCluster cluster = ProcessCluster.unstarted(directory, List.of(flags), ours())) {
+            ServerProcess member = cluster.member(0);
+            begin(member);
+            awaitLine(member, "cannot be listed");
+            member.kill();
+            Files.createDirectory(backups);
+            cluster.start(0);
+            member.await("a backup", LIMIT, () -> hasFullBackup(backups));
+            member.kill();
+
+            begin(member.withoutData());
+            awaitLine(member, "has backups of this cluster");
+            member.kill();
+
+            // The first member of a longer list may have grown into it.
+            ServerProcess second = cluster.member(cluster.prepare(ours()));
+            begin(member.withFlags(cluster.flags(0, "new", flags)));
+            begin(second.withFlags(cluster.flags(1, "new", FLAG)));
+            awaitLine(second, "has not agreed to bootstrap");
+            awaitLine(member, "has backups of this cluster");
+            member.kill();
+            second.kill();
+
+            // The second member has agreed, but the first has not, so it is free to begin alone.
+            String alone = "--initial-cluster=m0=" + member.peerUrl();
+            member.withFlags(cluster.flags(0, "new", FLAG, flags[1], alone, "--initial-cluster-token=other"))
+                    .start();
+            assertVoters(cluster, 1);
+        }
+    }
+
+    private static boolean hasFullBackup(Path backups) {
+        try (Stream<Path> files = Files.walk(backups)) {
+            return files.anyMatch(file -> file.toString().endsWith(".db"));
+        } catch (IOException | UncheckedIOException e) {
+            // The member has renamed a file meanwhile.
+            return false;
         }
     }
 

@@ -103,7 +103,7 @@ class MemberTrimTest {
             cluster.member(1).kill();
             assertRefused(trim(keep(cluster, 2), root), "is to stay, but does not serve");
             cluster.member(2).kill();
-            assertThat(trim(keep(cluster, 3), at).success()).contains("without a quorum");
+            assertRefused(trim(keep(cluster, 3), at), "the time of --wait is up");
 
             cluster.start(1);
             cluster.makeLeader(0);
@@ -177,6 +177,13 @@ class MemberTrimTest {
             assertRefused(trim(keep, root), "authentication failed");
             Files.writeString(file, "secret\n");
             assertThat(trim(keep, root).success()).startsWith("Removed member");
+
+            // A rollback to before the users has no password. It passes only if it has nothing to change.
+            String anybody = "--endpoints=" + url + " --cacert=" + ca;
+            assertThat(trim(keep, anybody).success()).startsWith("Nothing to remove");
+            assertRefused(trim(keep + ",other=http://127.0.0.1:1", anybody), "user name is empty");
+            assertRefused(
+                    trim(keep, "--if-running --wait=0s --endpoints=127.0.0.1:" + Ports.next()), "a member may run at");
             assertThat(Command.etcdutl(("quota list " + root).split(" ")).exit())
                     .isZero();
         }

@@ -4,6 +4,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.etcdutl.kubernetes.StuckPods;
 import dev.cairn.etcdutl.member.ClusterEndpoints;
 import dev.cairn.etcdutl.member.KeptMembers;
 import dev.cairn.etcdutl.member.LocalFiles;
@@ -57,8 +58,9 @@ final class MemberCommand implements Runnable {
     @Command(
             name = "trim",
             description = {
-                "Removes every member that is not in a list, one at a time, even if it still serves.",
-                "Removes a voter only while all listed members serve. Succeeds if there is nothing to remove."
+                "Declares a list as the intended members: only those may join by themselves from then on.",
+                "Removes every other member, one at a time, even if it still serves.",
+                "Removes a voter only while all listed members serve."
             },
             mixinStandardHelpOptions = true)
     void trim(
@@ -66,13 +68,37 @@ final class MemberCommand implements Runnable {
                             names = "--keep",
                             required = true,
                             paramLabel = "MEMBERS",
-                            description = "The members that stay, as comma-separated name=URL pairs.")
+                            description = "The intended members, as comma-separated name=URL pairs.")
                     String keep,
             @Option(names = "--if-running", description = "Also succeeds if no cluster serves at the endpoints.")
                     boolean ifRunning,
             @Mixin RunningCluster cluster)
             throws Exception {
         new MemberTrim(KeptMembers.parse(keep), cluster, cluster.patience.limit(), out(), err()).run(ifRunning);
+    }
+
+    @Command(
+            name = "restart-stuck",
+            description = {
+                "In a pod of Kubernetes: deletes the outdated pods of a StatefulSet in which no pod is ready.",
+                "Kubernetes would wait for one new pod, which cannot become ready without the others."
+            },
+            mixinStandardHelpOptions = true)
+    void restartStuck(
+            @Option(
+                            names = "--statefulset",
+                            required = true,
+                            paramLabel = "NAME",
+                            description = "Name of the StatefulSet.")
+                    String name,
+            @Option(
+                            names = "--members",
+                            required = true,
+                            paramLabel = "MEMBERS",
+                            description = "Its pods, as comma-separated name=URL pairs.")
+                    String members)
+            throws Exception {
+        StuckPods.restart(name, KeptMembers.parse(members), out());
     }
 
     @Command(

@@ -35,6 +35,7 @@ import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.rpc.AdminService;
 import dev.cairn.rpc.DiagnosisCalls;
+import dev.cairn.rpc.IntendedMembersCalls;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.EarlyDiagnosis;
 import dev.cairn.transport.http.HttpResponse;
@@ -119,7 +120,8 @@ final class AdminExtension implements Extension {
                 access);
         diagnosis = new DiagnosisCalls(local.id(), access, reports, new LargestPrefixes(store, scans));
 
-        service = new AdminService(local, reports, recentAudit, timeline, diagnosis, pages, scans);
+        var intended = new IntendedMembersCalls(replication.cluster(), replication.reads(), local.proposer());
+        service = new AdminService(local, reports, recentAudit, timeline, diagnosis, intended, pages, scans);
     }
 
     /** See {@link QuotaResumption#await}. */

@@ -2,12 +2,20 @@ package dev.cairn.server;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.cairn.backup.destination.BackupWitness;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerPort;
 import dev.cairn.cluster.peer.PeerRepairs;
+import dev.cairn.config.BackupSettings;
+import dev.cairn.config.ConfigException;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.repair.BootstrapPlan;
+import dev.cairn.member.repair.Obstacle;
+import dev.cairn.member.repair.Refusal;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.Supervisor;
 import dev.cairn.peers.PeerRoutes;
@@ -24,9 +32,14 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -52,6 +65,9 @@ public final class Supervision implements Supervisor.Host {
     private final Semaphore wakeUps = new Semaphore(0);
     private Metrics metrics;
     private boolean started;
+
+    /** Lists the backups during a pause, and ends with it; null before the first. */
+    private @Nullable Executor listing;
 
     /**
      * @param network opens the event loops on which a stopped member asks its peers
@@ -120,6 +136,7 @@ public final class Supervision implements Supervisor.Host {
         };
         try {
             renewMetrics().repair.active.set(true);
+            listing = loops.threads().newPool("etcd-backup-list", 1);
             PeerTls tls = PeerTls.of(config);
             PeerLinks links = new PeerLinks(config, loops, tls, PeerRoutes.DIRECT, metrics, () -> {});
             opened.push(links::close);
@@ -137,6 +154,35 @@ public final class Supervision implements Supervisor.Host {
         } catch (IOException | RuntimeException e) {
             release.close();
             throw e;
+        }
+    }
+
+    @Override
+    public CompletableFuture<Optional<Refusal>> consultBackups(BootstrapPlan plan) {
+        return config.backups()
+                .map(backups ->
+                        CompletableFuture.supplyAsync(() -> consult(backups, plan), Objects.requireNonNull(listing)))
+                .orElse(completedFuture(Optional.empty()));
+    }
+
+    /** The cluster may have begun with the first members of the list, and have grown since. */
+    private Optional<Refusal> consult(BackupSettings backups, BootstrapPlan plan) {
+        List<Long> memberIds = new ArrayList<>();
+        Set<Long> clusterIds = new HashSet<>();
+        try {
+            for (String name : config.initialClusterMembers().keySet()) {
+                plan.members().stream()
+                        .filter(member -> member.name().equals(name))
+                        .forEach(member -> memberIds.add(member.id()));
+                clusterIds.add(MemberIdentity.clusterId(memberIds));
+            }
+            return new BackupWitness(clusterIds, Set.copyOf(memberIds))
+                    .find(backups)
+                    .map(Obstacle.HAS_BACKUPS::with);
+        } catch (IOException e) {
+            return Optional.of(Obstacle.BACKUPS_ARE_SILENT.with(GoErrors.text(e)));
+        } catch (ConfigException e) {
+            throw new IllegalStateException("the plan was made from this list", e);
         }
     }
 

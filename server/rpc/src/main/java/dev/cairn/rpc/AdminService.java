@@ -31,6 +31,8 @@ import dev.cairn.proto.cairnpb.IdentityResponse;
 import dev.cairn.proto.cairnpb.KeyVersion;
 import dev.cairn.proto.cairnpb.KeysResponse;
 import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.MemberUrls;
+import dev.cairn.proto.cairnpb.MembersComparison;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.OverviewResponse;
 import dev.cairn.proto.cairnpb.PrefixQuota;
@@ -52,7 +54,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** {@code cairnpb.Admin}: accounting, quotas, and what the console shows. Thread-safe; no call blocks. */
+/** {@code cairnpb.Admin}: accounting, quotas, the intended members, and what the console shows. Thread-safe; no call blocks. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
     private static final int TEXT_BYTES_MAX = 256;
 
@@ -66,6 +68,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private final RecentAudit audit;
     private final MetricsHistory timeline;
     private final DiagnosisCalls diagnosis;
+    private final IntendedMembersCalls intended;
     private final Executor pages;
     private final Executor scans;
 
@@ -79,6 +82,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             RecentAudit audit,
             MetricsHistory timeline,
             DiagnosisCalls diagnosis,
+            IntendedMembersCalls intended,
             Executor pages,
             Executor scans) {
         this.member = member;
@@ -87,6 +91,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         this.audit = audit;
         this.timeline = timeline;
         this.diagnosis = diagnosis;
+        this.intended = intended;
         this.pages = pages;
         this.scans = scans;
     }
@@ -244,6 +249,16 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         }
         reports.ask(ReportRequest.getDefaultInstance())
                 .thenAccept(members -> QuotaChange.propose(quota, members, store.quotas(), member.proposer(), call));
+    }
+
+    @Override
+    public void membersDeclare(MemberUrls request, StreamObserver<NoArguments> call) {
+        intended.declare(request, call);
+    }
+
+    @Override
+    public void membersCompare(MemberUrls request, StreamObserver<MembersComparison> call) {
+        intended.compare(request, call);
     }
 
     @Override

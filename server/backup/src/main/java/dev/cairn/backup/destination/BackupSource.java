@@ -122,7 +122,7 @@ public final class BackupSource {
         return !Files.exists(path) && BackupDirectory.isClusterId(selectedBy(name));
     }
 
-    private static BackupBucket bucketAt(Path directory, @Nullable Encryption encryption) {
+    static BackupBucket bucketAt(Path directory, @Nullable Encryption encryption) {
         return new BackupBucket(
                 new DirectoryBucket(directory), new BucketUrl("local", "", null, null, false, null), encryption);
     }

@@ -68,7 +68,7 @@ class PeerRepairsTest {
                 loops.names(),
                 loops.dials());
         var request = new ReplaceRequest(
-                NOBODY, "m", List.of("http://127.0.0.1:1"), false, true, ReplaceRequest.Mode.CHECK, "");
+                NOBODY, "m", List.of("http://127.0.0.1:1"), false, true, false, ReplaceRequest.Mode.CHECK, "");
         CompletableFuture<ReplaceResponse> response = new CompletableFuture<>();
 
         try (PeerClient client = new PeerClient(network)) {

@@ -1,22 +1,28 @@
 package dev.cairn.etcdutl.member;
 
 import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.member.repair.Presence;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Tells whether no cluster serves at the endpoints. Each endpoint must show that. Silence, a failing name server and a
- * refused certificate show nothing, because a healthy cluster may be behind them. Stateless; blocks.
+ * refused certificate show nothing, because a healthy cluster may be behind them. Nor do closed client ports alone,
+ * because the members may listen at others. Stateless; blocks.
  */
 final class IdleEndpoints {
     /** A restart closes a port, and an election leaves a member without a leader, for a few seconds. */
     private static final Duration CONFIRMATION = Duration.ofSeconds(10);
 
+    private static final Duration CONNECT_LIMIT = Duration.ofSeconds(3);
     private static final Duration POLL = Duration.ofSeconds(1);
 
     private IdleEndpoints() {}
@@ -36,33 +42,76 @@ final class IdleEndpoints {
         return true;
     }
 
-    /** Whether all endpoints stay idle for {@link #CONFIRMATION}. */
-    static boolean confirm(ClusterEndpoints endpoints, int keptCount) throws InterruptedException {
+    /** Returns why a cluster may serve; empty if everything stays idle for {@link #CONFIRMATION}. */
+    static Optional<String> doubt(ClusterEndpoints endpoints, KeptMembers kept) throws InterruptedException {
         long startNanos = System.nanoTime();
-        while (endpoints.all().stream().allMatch(endpoint -> isIdle(endpoints, endpoint, keptCount))) {
-            if (System.nanoTime() - startNanos >= CONFIRMATION.toNanos()) {
-                return true;
+        while (true) {
+            Optional<String> doubt = doubtNow(endpoints, kept);
+            if (doubt.isPresent() || System.nanoTime() - startNanos >= CONFIRMATION.toNanos()) {
+                return doubt;
             }
             TimeUnit.NANOSECONDS.sleep(POLL.toNanos());
         }
-        return false;
     }
 
     /**
      * A member without a quorum lists no members if it has just started, or if that needs a login. Its diagnosis still
      * has their IDs, and shows that there is something to remove if they are more than are to stay.
      */
-    private static boolean isIdle(ClusterEndpoints endpoints, String endpoint, int keptCount) {
-        try {
-            Diagnosis view = endpoints.diagnose(endpoint);
-            return view.getLeader() == 0 && view.getMembersCount() <= keptCount;
-        } catch (UnknownNameException e) {
-            return e.isAbsent();
-        } catch (ConnectException e) {
-            // The member has stopped, or has no data yet and waits for its peers.
-            return true;
+    private static Optional<String> doubtNow(ClusterEndpoints endpoints, KeptMembers kept) {
+        boolean hasAnswer = false;
+        for (String endpoint : endpoints.all()) {
+            try {
+                Diagnosis view = endpoints.diagnose(endpoint);
+                if (view.getLeader() != 0 || view.getMembersCount() > kept.size()) {
+                    return Optional.of(endpoint + " has a leader, or more members than are listed");
+                }
+                hasAnswer = true;
+            } catch (IOException | UnknownNameException e) {
+                if (!showsNoServer(e)) {
+                    return Optional.of(endpoint + " does not show that it is stopped");
+                }
+            }
+        }
+        return hasAnswer ? Optional.empty() : doubtAtPeerUrls(kept);
+    }
+
+    private static Optional<String> doubtAtPeerUrls(KeptMembers kept) {
+        List<String> open = kept.urls().values().stream()
+                .flatMap(List::stream)
+                .filter(url -> !isClosed(url))
+                .map(EtcdUrl::text)
+                .toList();
+        if (open.isEmpty()) {
+            return Optional.empty();
+        }
+        try (PeerQuestions peers = PeerQuestions.ofVariables()) {
+            // A member that waits for its peers listens only at its peer URLs.
+            return open.stream()
+                    .filter(url -> peers.ask(url)
+                            .filter(peer -> peer.kind() != Presence.Kind.RUNS)
+                            .isEmpty())
+                    .findFirst()
+                    .map(url -> "a member may run at " + url + ", so the endpoints may be wrong");
         } catch (IOException e) {
+            return Optional.of("cannot ask at the peer URLs: " + e.getMessage());
+        }
+    }
+
+    private static boolean isClosed(EtcdUrl url) {
+        if (url.unixSocket()) {
             return false;
         }
+        try {
+            new SystemNames().connect(url.host(), url.port(), CONNECT_LIMIT).close();
+            return false;
+        } catch (IOException | UnknownNameException e) {
+            return showsNoServer(e);
+        }
+    }
+
+    private static boolean showsNoServer(Exception failure) {
+        return failure instanceof ConnectException
+                || (failure instanceof UnknownNameException unknown && unknown.isAbsent());
     }
 }

@@ -40,6 +40,16 @@ public final class KeptMembers {
         return urls.size();
     }
 
+    /** The peer URLs by name. */
+    public Map<String, List<EtcdUrl>> urls() {
+        return Collections.unmodifiableMap(urls);
+    }
+
+    /** All peer URLs. */
+    public List<String> peerUrls() {
+        return urls.values().stream().flatMap(List::stream).map(EtcdUrl::text).toList();
+    }
+
     /** The members that are not listed. */
     List<Member> surplus(List<Member> members) {
         return members.stream()

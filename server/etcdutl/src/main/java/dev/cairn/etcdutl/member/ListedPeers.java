@@ -1,6 +1,5 @@
 package dev.cairn.etcdutl.member;
 
-import dev.cairn.cluster.peer.PeerRepairs;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.BootstrapPlan;
@@ -8,11 +7,6 @@ import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.PresenceRound;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.peers.PeerClient;
-import dev.cairn.peers.PeerNetwork;
-import dev.cairn.peers.PeerRoutes;
-import dev.cairn.transport.net.EventLoops;
-import dev.cairn.transport.tls.PeerTls;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -33,8 +27,7 @@ public final class ListedPeers implements AutoCloseable {
     private static final Duration SURVEY_OF_PEER = Duration.ofSeconds(4);
 
     private final BootstrapPlan plan;
-    private final EventLoops loops;
-    private final PeerClient client;
+    private final PeerQuestions peers;
     private final PresenceRound.Transport transport;
     private long emptyNanos;
 
@@ -42,26 +35,20 @@ public final class ListedPeers implements AutoCloseable {
         // --initial-cluster-state=existing forbids an empty cluster, not a restored one.
         RepairRecord record = new RepairFiles(config.memberDir(), config.walDir()).load();
         plan = BootstrapPlan.of(config).after(record.members()).allowing(true);
-        PeerTls tls = PeerTls.of(config);
-        loops = EventLoops.open();
-        client = new PeerClient(new PeerNetwork(
-                loops.group(),
-                loops.tcpClient(),
-                loops.unixClient(),
-                loops.lookups(),
-                tls::nettyContext,
-                PeerRoutes.DIRECT,
-                loops.names(),
-                loops.dials()));
-        PeerRepairs peers = new PeerRepairs(client);
+        peers = new PeerQuestions(config);
         transport = (url, reply) -> peers.presenceAt(url, presence -> reply.accept(asInitialMember(presence)));
     }
 
-    /** An empty peer that bootstraps no cluster reports no plan. It cannot get in the way, so it counts as agreeing. */
+    /**
+     * The peers cannot consent, because this member's server does not answer them yet. They need not, because only this
+     * member begins the cluster. An empty peer that bootstraps no cluster reports no plan, and counts as agreeing.
+     */
     private @Nullable Presence asInitialMember(@Nullable Presence answer) {
-        return answer != null && answer.kind() == Presence.Kind.EMPTY && answer.clusterId() == 0
-                ? new Presence(Presence.Kind.EMPTY, answer.peerUrls(), plan.clusterId(), List.of(), "", false)
-                : answer;
+        if (answer == null || answer.hasData()) {
+            return answer;
+        }
+        long clusterId = answer.clusterId() == 0 ? plan.clusterId() : answer.clusterId();
+        return new Presence(Presence.Kind.EMPTY, answer.peerUrls(), clusterId, List.of(), "", false);
     }
 
     /**
@@ -106,7 +93,6 @@ public final class ListedPeers implements AutoCloseable {
 
     @Override
     public void close() {
-        client.close();
-        loops.close();
+        peers.close();
     }
 }

@@ -3,6 +3,10 @@ package dev.cairn.etcdutl.member;
 import static dev.cairn.etcdutl.member.MemberSelector.describe;
 
 import dev.cairn.config.ConfigException;
+import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.cairnpb.AdminGrpc;
+import dev.cairn.proto.cairnpb.MemberUrls;
+import dev.cairn.proto.cairnpb.MembersComparison;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.proto.etcdserverpb.MemberListRequest;
@@ -11,11 +15,13 @@ import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
 import dev.cairn.proto.etcdserverpb.MoveLeaderRequest;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -27,9 +33,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Shrinks a cluster to the {@link KeptMembers}. Each step lists the members, finds out which of them serve, and removes
- * one. No decision outlives its step, so the command can be interrupted anywhere, and it sees the members that join or
- * are repaired meanwhile. Used once, by the main thread.
+ * Declares the {@link KeptMembers} as the intended members of a cluster, and shrinks it to them. Each step lists the
+ * members, finds out which of them serve, and removes one. No decision outlives its step, so the command can be
+ * interrupted anywhere, and it sees the members that join or are repaired meanwhile. Used once, by the main thread.
  */
 public final class MemberTrim {
     private final KeptMembers kept;
@@ -37,10 +43,15 @@ public final class MemberTrim {
     private final Waiting waiting;
     private final Retries retries;
     private final PrintWriter out;
+    private final PrintWriter err;
+    private final MemberUrls intended;
     private final Set<String> removedPeerUrls = new HashSet<>();
 
     /** The client URL of the member that took the last removal. All of the user's endpoints may have been removed. */
     private Optional<String> staying = Optional.empty();
+
+    /** Whether the cluster has taken the list, or cannot keep one. */
+    private boolean hasDeclared;
 
     /** @param err gets the reasons for waiting */
     public MemberTrim(KeptMembers kept, ClusterEndpoints endpoints, Duration limit, PrintWriter out, PrintWriter err) {
@@ -49,6 +60,8 @@ public final class MemberTrim {
         this.waiting = new Waiting(limit, err);
         this.retries = new Retries(endpoints, waiting);
         this.out = out;
+        this.err = err;
+        intended = MemberUrls.newBuilder().addAllPeerUrls(kept.peerUrls()).build();
     }
 
     /** @param ifRunning whether it is a success that no cluster serves */
@@ -60,41 +73,90 @@ public final class MemberTrim {
         }
         boolean done = false;
         while (!done) {
-            done = retries.repeat(() -> step(ifRunning && staying.isEmpty()));
+            done = retries.repeat(() -> step(ifRunning && !hasDeclared));
         }
     }
 
     /** Returns whether nothing is left to do. */
     private boolean step(boolean mayBeIdle) throws IOException, InterruptedException {
         List<String> failures = new ArrayList<>();
-        List<Member> unconfirmed = new ArrayList<>();
         for (String endpoint : Stream.concat(staying.stream(), endpoints.all().stream())
                 .distinct()
                 .toList()) {
             MemberListResponse cluster;
             try {
-                unconfirmed.addAll(MembershipSteps.ofMember(list(endpoint, /* linearizable= */ false))
-                        .getMembersList());
-                cluster = MembershipSteps.ofMember(list(endpoint, /* linearizable= */ true));
+                cluster = MembershipSteps.ofMember(list(endpoint));
             } catch (StatusRuntimeException e) {
+                if (Retries.is(e.getStatus(), EtcdError.USER_EMPTY) && isAsIntended(endpoint)) {
+                    out.println("Nothing to remove: these are the intended members already.");
+                    return true;
+                }
                 if (!Retries.canPass(e.getStatus())) {
                     throw e;
                 }
                 failures.add(endpoint + ": " + retries.reason(e.getStatus()));
                 continue;
             }
+            if (!hasDeclared) {
+                // Only a later list of the members has all that have joined before the declaration.
+                declare(cluster);
+                return false;
+            }
+            if (compare(endpoint).getDeclared() == MembersComparison.Declared.OTHER) {
+                throw new IOException("another command has declared other intended members meanwhile");
+            }
             return trim(cluster);
         }
         // The caller may be about to mend the cluster, so a missing quorum alone must not stop it.
-        if (!unconfirmed.isEmpty() && kept.surplus(unconfirmed).isEmpty()) {
-            out.println("Nothing to remove, as far as the members can tell without a quorum.");
-            return true;
-        }
-        if (unconfirmed.isEmpty() && mayBeIdle && IdleEndpoints.confirm(endpoints, kept.size())) {
-            out.println("Nothing was removed, because no cluster serves at " + String.join(",", endpoints.all()) + ".");
-            return true;
+        if (mayBeIdle) {
+            Optional<String> doubt = IdleEndpoints.doubt(endpoints, kept);
+            if (doubt.isEmpty()) {
+                out.println(
+                        "Nothing was removed, because no cluster serves at " + String.join(",", endpoints.all()) + ".");
+                return true;
+            }
+            failures.add(doubt.get());
         }
         throw Retries.notYet(String.join("; ", failures));
+    }
+
+    /** Declares the list through any member that knows the call. */
+    private void declare(MemberListResponse cluster) throws IOException {
+        kept.requirePlausible(cluster.getMembersList());
+        Collection<String> urls = findServing(cluster).values();
+        if (urls.isEmpty()) {
+            throw Retries.notYet("no member serves");
+        }
+        for (String url : urls) {
+            try {
+                endpoints.call(url, AdminGrpc::newBlockingStub, admin -> admin.membersDeclare(intended));
+                hasDeclared = true;
+                return;
+            } catch (StatusRuntimeException e) {
+                if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+                    throw e;
+                }
+            }
+        }
+        err.println("Warning: the members run etcd or an earlier Cairn, and keep no list of intended members.");
+        hasDeclared = true;
+    }
+
+    private MembersComparison compare(String endpoint) throws IOException {
+        try {
+            return endpoints.call(endpoint, AdminGrpc::newBlockingStub, admin -> admin.membersCompare(intended));
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+                throw e;
+            }
+            return MembersComparison.getDefaultInstance();
+        }
+    }
+
+    /** Needs no login, so a deployment can be rolled back to before it had root's password. */
+    private boolean isAsIntended(String endpoint) throws IOException {
+        MembersComparison found = compare(endpoint);
+        return found.getDeclared() == MembersComparison.Declared.SAME && !found.getHasSurplus();
     }
 
     /** Removes one member, or returns true if there is none to remove. */
@@ -166,7 +228,7 @@ public final class MemberTrim {
         Map<Long, String> serving = new HashMap<>();
         for (String url : urls) {
             try {
-                ResponseHeader header = list(url, /* linearizable= */ true).getHeader();
+                ResponseHeader header = list(url).getHeader();
                 if (header.getClusterId() == cluster.getHeader().getClusterId()) {
                     serving.putIfAbsent(header.getMemberId(), url);
                 }
@@ -181,9 +243,9 @@ public final class MemberTrim {
         return serving;
     }
 
-    private MemberListResponse list(String endpoint, boolean linearizable) throws IOException {
+    private MemberListResponse list(String endpoint) throws IOException {
         MemberListRequest request =
-                MemberListRequest.newBuilder().setLinearizable(linearizable).build();
+                MemberListRequest.newBuilder().setLinearizable(true).build();
         return endpoints.call(endpoint, stub -> stub.memberList(request));
     }
 }

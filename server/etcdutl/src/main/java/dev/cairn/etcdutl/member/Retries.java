@@ -106,7 +106,7 @@ final class Retries {
                 : endpoints.reason(status);
     }
 
-    private static boolean is(Status status, EtcdError error) {
+    static boolean is(Status status, EtcdError error) {
         return error.message().equals(status.getDescription());
     }
 }

@@ -9,6 +9,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.proto.etcdserverpb.AuthEnableRequest;
 import dev.cairn.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.cairn.proto.etcdserverpb.AuthRoleDeleteRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -26,16 +27,17 @@ import org.slf4j.LoggerFactory;
  * Creates root and enables authentication for {@code --initial-root-password-file}, before the member serves clients.
  * Thread-safe; never blocks.
  *
- * <p>The steps are ordinary entries: add the user, grant it the role root, enable, and add that role. Each follows from
- * the applied users, and fails without effect if it is done. So all members may take them at once, and any member
- * continues after a crash. No step changes a password.
+ * <p>The steps are ordinary entries: add the role {@value #UNFINISHED}, add the user, grant it the role root, enable,
+ * add the role root, and delete the first role. Each follows from the applied users, and fails without effect if it is
+ * done. So all members may take them at once, and any member continues after a crash. No step changes a password.
  *
- * <p>The role is added last, so that its existence marks the end. If authentication is off although root has an
- * existing role, an operator has disabled it, and it stays off.
+ * <p>The first role marks that the steps are under way. Without it, a root user with its role is an operator's, or is
+ * finished. If authentication is off then, an operator has decided that, and it stays off.
  */
 public final class InitialRoot {
     private static final Logger LOG = LoggerFactory.getLogger(InitialRoot.class);
     private static final String ROOT = AuthSnapshot.ROOT;
+    private static final String UNFINISHED = "cairn-initial-root";
 
     /** The interval at which {@link #check} is to be called. */
     public static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -48,7 +50,7 @@ public final class InitialRoot {
     private final AtomicBoolean busy = new AtomicBoolean();
     private final CompletableFuture<Void> done = new CompletableFuture<>();
 
-    /** Whether this member has taken a step. If not, it leaves a cluster with authentication as it is. */
+    /** Whether this member has taken a step. */
     private volatile boolean began;
 
     /** @param proposer has the permissions of root */
@@ -90,33 +92,34 @@ public final class InitialRoot {
             done.complete(null);
             return;
         }
+        began = true;
         // A step fails if another member was faster, or if the quorum is gone. The next check looks again.
         proposer.propose(request, Completion.of(response -> busy.set(false), error -> busy.set(false)));
     }
 
     private InternalRaftRequest.@Nullable Builder next(AuthSnapshot now) throws AuthException {
         InternalRaftRequest.Builder request = InternalRaftRequest.newBuilder();
-        boolean hasRole = now.roleNames().contains(ROOT);
-        if (now.isEnabled()) {
-            return began && !hasRole
-                    ? request.setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT))
-                    : null;
+        boolean hasUser = now.userNames().contains(ROOT);
+        boolean isGranted = hasUser && now.rolesOf(ROOT).contains(ROOT);
+        if (!now.roleNames().contains(UNFINISHED)) {
+            return isGranted
+                    ? null
+                    : request.setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(UNFINISHED));
         }
-        if (!now.userNames().contains(ROOT)) {
-            began = true;
+        if (!hasUser) {
             var user = AuthUserAddRequest.newBuilder().setName(ROOT).setPassword(password);
             return request.setAuthUserAdd(PasswordRequests.hashed(user.build(), hasher));
         }
-        if (!now.rolesOf(ROOT).contains(ROOT)) {
-            began = true;
+        if (!isGranted) {
             return request.setAuthUserGrantRole(
                     AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT));
         }
-        if (hasRole && !began) {
-            return null;
+        if (!now.isEnabled()) {
+            return request.setAuthEnable(AuthEnableRequest.getDefaultInstance());
         }
-        began = true;
-        return request.setAuthEnable(AuthEnableRequest.getDefaultInstance());
+        return now.roleNames().contains(ROOT)
+                ? request.setAuthRoleDelete(AuthRoleDeleteRequest.newBuilder().setRole(UNFINISHED))
+                : request.setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT));
     }
 
     private void report(AuthSnapshot now) {

@@ -283,6 +283,11 @@ public final class Applier {
         if (request.hasCompaction()) {
             return compact(request.getCompaction(), proposer);
         }
+        // Before the alarms, because the intended members travel in a request for those.
+        MessageLite ofCluster = cluster.carryOut(request);
+        if (ofCluster != null) {
+            return ofCluster;
+        }
         if (request.hasAlarm()) {
             return alarm(request.getAlarm());
         }
@@ -294,10 +299,6 @@ public final class Applier {
                         clock.nanos());
             }
             return LeaseCheckpointResponse.newBuilder().setHeader(header()).build();
-        }
-        MessageLite ofCluster = cluster.carryOut(request);
-        if (ofCluster != null) {
-            return ofCluster;
         }
         if (request.hasRange()) {
             // Reads change nothing and are answered from the store. A read in the log needs no work.

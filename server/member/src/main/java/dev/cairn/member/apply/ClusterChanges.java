@@ -3,9 +3,11 @@ package dev.cairn.member.apply;
 import com.google.protobuf.MessageLite;
 import dev.cairn.member.membership.ChangeListener;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.version.ServerVersion;
+import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.membershippb.ClusterMemberAttrSetRequest;
 import dev.cairn.proto.membershippb.DowngradeInfoSetRequest;
@@ -14,13 +16,14 @@ import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the entries about the cluster itself: configuration changes, published member attributes, the cluster version
- * and downgrades. Confined to the apply loop.
+ * Applies the entries about the cluster itself: configuration changes, published member attributes, the intended
+ * members, the cluster version and downgrades. Confined to the apply loop.
  */
 public final class ClusterChanges {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterChanges.class);
@@ -65,6 +68,11 @@ public final class ClusterChanges {
             DowngradeInfoSetRequest set = request.getDowngradeInfoSet();
             cluster.setDowngrade(set.getEnabled() ? set.getVer() : null);
             return set;
+        }
+        IntendedMembers intended = IntendedMembers.in(request);
+        if (intended != null) {
+            cluster.declare(intended);
+            return NoArguments.getDefaultInstance();
         }
         if (request.hasDowngradeVersionTest()) {
             // Tests write this request to make a log look like that of a newer release. It has no other effect.
@@ -126,6 +134,8 @@ public final class ClusterChanges {
                 if (described.promote()) {
                     cluster.promote(change.nodeId());
                 } else {
+                    withdrawIf(!described.requested()
+                            && intended().excludes(described.member().peerUrls()));
                     cluster.add(described.member());
                 }
             }
@@ -135,6 +145,9 @@ public final class ClusterChanges {
                     cluster.removalRefused(change.nodeId(), change.context());
                     return refusal;
                 }
+                // Only an operator's removal has no context. A listed member would join again at once.
+                Member leaving = Objects.requireNonNull(cluster.view().member(change.nodeId()));
+                withdrawIf(change.context().isEmpty() && intended().names(leaving.peerUrls()));
                 cluster.remove(change.nodeId(), change.context());
                 if (change.nodeId() == cluster.localId()) {
                     listener.removedSelf();
@@ -146,10 +159,21 @@ public final class ClusterChanges {
                 if (refusal != null) {
                     return refusal;
                 }
+                withdrawIf(intended().excludes(member.peerUrls()));
                 cluster.updatePeerUrls(change.nodeId(), member.peerUrls());
             }
         }
         return null;
+    }
+
+    private IntendedMembers intended() {
+        return cluster.view().intended();
+    }
+
+    private void withdrawIf(boolean isContradicted) {
+        if (isContradicted) {
+            cluster.withdrawIntended();
+        }
     }
 
     private static MemberFormat.Change decodeMember(ConfChange change) {

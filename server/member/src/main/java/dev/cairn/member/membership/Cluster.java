@@ -29,6 +29,7 @@ public final class Cluster {
     private static final Logger LOG = LoggerFactory.getLogger(Cluster.class);
     private static final ByteString CLUSTER_VERSION = ByteString.copyFromUtf8("clusterVersion");
     private static final ByteString DOWNGRADE = ByteString.copyFromUtf8("downgrade");
+    private static final ByteString INTENDED = ByteString.copyFromUtf8("cairn/intended-members");
     private static final ByteString REMOVED = ByteString.copyFromUtf8("removed");
 
     /**
@@ -45,11 +46,12 @@ public final class Cluster {
             Set<Long> removed,
             @Nullable String version,
             @Nullable String downgradeTarget,
-            List<Replaced> replaced) {
-        /** A cluster that has had no repair. */
+            List<Replaced> replaced,
+            IntendedMembers intended) {
+        /** A cluster that has had no repair, and declares no intended members. */
         public View(
                 List<Member> members, Set<Long> removed, @Nullable String version, @Nullable String downgradeTarget) {
-            this(members, removed, version, downgradeTarget, List.of());
+            this(members, removed, version, downgradeTarget, List.of(), IntendedMembers.NONE);
         }
 
         /** The voting members. */
@@ -171,6 +173,7 @@ public final class Cluster {
     private final TreeMap<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
     private final TreeSet<Long> removed = new TreeSet<>(Long::compareUnsigned);
     private final TreeMap<Long, Replaced> replaced = new TreeMap<>(Long::compareUnsigned);
+    private IntendedMembers intended = IntendedMembers.NONE;
     private @Nullable String version;
     private @Nullable String downgradeTarget;
     private volatile ClusterListener listener = new ClusterListener() {};
@@ -225,6 +228,7 @@ public final class Cluster {
                 replaced.put(id, repair);
             }
         });
+        intended = IntendedMembers.ofRow(tables.get(Table.CLUSTER, INTENDED), ids());
         ByteString stored = tables.get(Table.CLUSTER, CLUSTER_VERSION);
         version = stored == null ? null : stored.toStringUtf8();
         ByteString downgrade = tables.get(Table.CLUSTER, DOWNGRADE);
@@ -285,6 +289,7 @@ public final class Cluster {
             }
         }
         store(member);
+        storeIntended();
         listener.member(member.id(), true);
         listener.members(view);
         line("added member")
@@ -314,6 +319,7 @@ public final class Cluster {
         } else {
             tables.put(Table.MEMBERS_REMOVED, key, REMOVED);
         }
+        storeIntended();
         publish();
         listener.member(id, false);
         listener.members(view);
@@ -350,6 +356,34 @@ public final class Cluster {
         if (member != null) {
             store(member.withAttributes(name, clientUrls));
         }
+    }
+
+    public void declare(IntendedMembers list) {
+        intended = list;
+        storeIntended();
+        publish();
+        line("declared the intended members")
+                .addKeyValue("peer-urls", list.peerUrls())
+                .log();
+    }
+
+    /** An operator's change contradicts the intended members, and is the later word. */
+    public void withdrawIntended() {
+        intended = IntendedMembers.NONE;
+        tables.delete(Table.CLUSTER, INTENDED);
+        publish();
+        line("withdrew the intended members, because an operator changes the membership against them")
+                .log();
+    }
+
+    private void storeIntended() {
+        if (intended.isDeclared()) {
+            tables.put(Table.CLUSTER, INTENDED, intended.row(ids()));
+        }
+    }
+
+    private List<Collection<Long>> ids() {
+        return List.of(members.keySet(), removed);
     }
 
     public void setVersion(String newVersion) {
@@ -412,7 +446,8 @@ public final class Cluster {
                 Set.copyOf(removed),
                 version,
                 downgradeTarget,
-                List.copyOf(replaced.values()));
+                List.copyOf(replaced.values()),
+                intended);
     }
 
     private static ByteString key(long id) {

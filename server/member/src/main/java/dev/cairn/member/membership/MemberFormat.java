@@ -19,7 +19,8 @@ import java.util.OptionalInt;
  *
  * <pre>{"id":N,"peerURLs":["..."],"isLearner":true,"name":"...","clientURLs":["..."],"isPromote":true}</pre>
  *
- * <p>The context that adds a learner may end with {@code "maxLearners":N}, see {@link EntrySettings}.
+ * <p>The context that adds a learner may end with {@code "isRequested":true}, and with {@code "maxLearners":N}, see
+ * {@link EntrySettings}.
  */
 public final class MemberFormat {
     private MemberFormat() {}
@@ -29,10 +30,16 @@ public final class MemberFormat {
      *
      * @param promote whether the change turns an existing learner into a voter
      * @param learnersMax the proposer's limit on learners; empty if the change does not name one
+     * @param requested whether the member is added at its own request, and not by an operator
      */
-    public record Change(Member member, boolean promote, OptionalInt learnersMax) {
+    public record Change(Member member, boolean promote, OptionalInt learnersMax, boolean requested) {
         public Change(Member member, boolean promote) {
-            this(member, promote, OptionalInt.empty());
+            this(member, promote, OptionalInt.empty(), false);
+        }
+
+        /** The addition of a learner at its own request. */
+        public static Change requestedBy(Member learner) {
+            return new Change(learner, false, OptionalInt.empty(), true);
         }
     }
 
@@ -50,7 +57,8 @@ public final class MemberFormat {
     static ByteString withLearnersMax(ByteString context, int learnersMax) {
         try {
             Change change = decodeChange(context);
-            return encodeChange(new Change(change.member(), change.promote(), OptionalInt.of(learnersMax)));
+            return encodeChange(
+                    new Change(change.member(), change.promote(), OptionalInt.of(learnersMax), change.requested()));
         } catch (IOException e) {
             throw new IllegalArgumentException("invalid context of configuration change", e);
         }
@@ -66,6 +74,7 @@ public final class MemberFormat {
         List<String> peerUrls = List.of();
         boolean learner = false;
         boolean promote = false;
+        boolean requested = false;
         OptionalInt learnersMax = OptionalInt.empty();
         String name = "";
         List<String> clientUrls = List.of();
@@ -77,6 +86,7 @@ public final class MemberFormat {
                     case "peerURLs" -> peerUrls = strings(in);
                     case "isLearner" -> learner = in.nextBoolean();
                     case "isPromote" -> promote = in.nextBoolean();
+                    case "isRequested" -> requested = in.nextBoolean();
                     case "name" -> name = in.nextString();
                     case "clientURLs" -> clientUrls = strings(in);
                     case "maxLearners" -> learnersMax = OptionalInt.of(in.nextInt());
@@ -87,7 +97,7 @@ public final class MemberFormat {
         } catch (IllegalStateException | NumberFormatException e) {
             throw new IOException("invalid member: " + json.toStringUtf8(), e);
         }
-        return new Change(new Member(id, peerUrls, learner, name, clientUrls), promote, learnersMax);
+        return new Change(new Member(id, peerUrls, learner, name, clientUrls), promote, learnersMax, requested);
     }
 
     private static String write(Change change) {
@@ -98,6 +108,7 @@ public final class MemberFormat {
         json.name("peerURLs").strings(promote && member.peerUrls().isEmpty() ? null : member.peerUrls());
         json.optional("isLearner", member.learner()).optional("name", member.name());
         json.optional("clientURLs", member.clientUrls()).optional("isPromote", promote);
+        json.optional("isRequested", change.requested());
         change.learnersMax().ifPresent(limit -> json.field("maxLearners", limit));
         return json.endObject().toString();
     }

@@ -12,15 +12,17 @@ import org.jspecify.annotations.Nullable;
  * removal, and the value in the {@code members_removed} table. etcd and earlier releases read neither, so it must never
  * decide whether a configuration change is valid. Immutable.
  *
- * <pre>{"member":{...},"atMillis":N,"vacant":true}</pre>
+ * <pre>{"member":{...},"atMillis":N,"vacant":true,"routine":false}</pre>
  *
  * @param member it is a learner if its successor is to stay one
  * @param atMillis the time of day on the member that proposed the removal
  * @param vacant whether its successor has yet to be added
+ * @param routine whether the member had finished its join, and came back with an empty directory. A member without a
+ *     persistent volume does so at each restart, so that is no sign of a repair that does not help.
  */
-public record Replaced(Member member, long atMillis, boolean vacant) {
+public record Replaced(Member member, long atMillis, boolean vacant, boolean routine) {
     Replaced closed() {
-        return new Replaced(member, atMillis, false);
+        return new Replaced(member, atMillis, false, routine);
     }
 
     public ByteString encode() {
@@ -28,6 +30,7 @@ public record Replaced(Member member, long atMillis, boolean vacant) {
         json.name("member").raw(MemberFormat.encode(member).toStringUtf8());
         return ByteString.copyFromUtf8(json.field("atMillis", atMillis)
                 .field("vacant", vacant)
+                .field("routine", routine)
                 .endObject()
                 .toString());
     }
@@ -43,7 +46,8 @@ public record Replaced(Member member, long atMillis, boolean vacant) {
                     MemberFormat.decode(
                             ByteString.copyFromUtf8(json.get("member").toString())),
                     json.get("atMillis").getAsLong(),
-                    json.get("vacant").getAsBoolean());
+                    json.get("vacant").getAsBoolean(),
+                    json.has("routine") && json.get("routine").getAsBoolean());
         } catch (IOException | RuntimeException e) {
             return null;
         }

@@ -65,7 +65,7 @@ public record BootstrapPlan(Member self, List<Member> members, List<Member> form
     }
 
     /**
-     * Returns this plan for a member whose earlier processes have reported to these members that it is empty. They may
+     * Returns this plan for a member whose earlier processes have given these members their consent. They may
      * have bootstrapped a cluster on that answer. If the present list is a majority of all, one of its members would
      * know. Otherwise they must answer themselves.
      */

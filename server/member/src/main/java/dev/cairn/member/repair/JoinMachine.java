@@ -17,6 +17,7 @@ import dev.cairn.member.repair.SupervisorAction.Retire;
 import dev.cairn.member.repair.SupervisorAction.Wait;
 import dev.cairn.member.repair.SupervisorEvent.Checked;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
+import dev.cairn.member.repair.SupervisorEvent.ListChecked;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
 import dev.cairn.member.repair.SupervisorEvent.Rejected;
 import dev.cairn.member.repair.SupervisorEvent.Replaced;
@@ -26,6 +27,7 @@ import dev.cairn.member.repair.SupervisorMachine.Transition;
 import dev.cairn.member.repair.SupervisorState.Asking;
 import dev.cairn.member.repair.SupervisorState.Checking;
 import dev.cairn.member.repair.SupervisorState.Closed;
+import dev.cairn.member.repair.SupervisorState.Copy;
 import dev.cairn.member.repair.SupervisorState.Ended;
 import dev.cairn.member.repair.SupervisorState.Request;
 import dev.cairn.member.repair.SupervisorState.Retired;
@@ -56,10 +58,12 @@ import org.jspecify.annotations.Nullable;
  *           Identified                    the cluster has a member at its URLs  Asking, for the repair of that member
  *           VolumeChanged                                                       Closed
  * Checking  Checked                       the member may start                  Starting
- *           Checked                       the files are a copy                  Retired
+ *           Checked                       the files are a copy                  Copy, for as long as the process runs
  *           Checked                       it has waited for 11 minutes          Ended
  *           Checked                                                             Checking
  *           VolumeChanged                                                       Closed
+ * Retired   ListChecked                   the intended members name it again    Closed, and then Seeking
+ *           ListChecked                                                         Retired
  * </pre>
  *
  * A process cannot learn a new list. So it exits if its list may be out of date, and its next start reads the flags
@@ -104,10 +108,14 @@ final class JoinMachine {
             return to(new Starting(state.damage()), Do.UNLOCK, Do.START);
         }
         if (refusal.obstacle() == Obstacle.OLD_COPY || refusal.obstacle() == Obstacle.COPY_OF_PEER) {
-            return to(new Retired(), new Retire(refusal));
+            return to(new Copy(), new Retire(refusal));
         }
         boolean exits = nowNanos - state.sinceNanos() >= ALONE_NANOS;
         return exits ? to(new Ended(null), new RefuseStart(refusal)) : to(state, new Wait(refusal));
+    }
+
+    static Transition transition(Retired state, ListChecked checked) {
+        return checked.isListed() ? to(new Closed(null), Do.UNLOCK) : to(state, new Wait(Obstacle.RETIRED.with()));
     }
 
     private static @Nullable Transition roundEnded(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {

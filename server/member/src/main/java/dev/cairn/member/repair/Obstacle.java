@@ -35,6 +35,11 @@ public enum Obstacle {
     BOOTSTRAPS_NO_CLUSTER(
             "no peer runs a cluster, and this member bootstraps none: it has been removed from one, or its"
                     + " --initial-cluster-state is existing"),
+    PEER_IS_UNDECIDED("all peers are empty, but %s has not agreed to bootstrap yet; its log has the reason"),
+    LISTING_BACKUPS("all peers are empty; looking for backups of this cluster"),
+    HAS_BACKUPS("all members are empty, but %s has backups of this cluster; restore them with etcdutl member seed"
+            + " (in the Helm chart: restore.source). To begin anew, give all members another --initial-cluster-token"),
+    BACKUPS_ARE_SILENT("all members are empty, but the backups may have this cluster, and cannot be listed: %s"),
     LISTS_DIFFER("%s is empty too, but has another --initial-cluster or --initial-cluster-token"),
     SEVERAL_CLUSTERS("the peers run different clusters"),
     CLUSTER_WITHOUT_LEADER("the peers run cluster %s, which has no leader"),
@@ -45,12 +50,12 @@ public enum Obstacle {
     COPY_OF_PEER(
             "this directory is a copy of that of the listed member %s; restart this member with an empty directory."
                     + " If it has moved from there, restart it with an --initial-cluster without that member"),
-    RETIRED("this member has been removed from its cluster; if it is restarted with an --initial-cluster that names a"
-            + " running member, it joins as a new one"),
+    RETIRED("this member has been removed from its cluster; it joins again when etcdutl member trim lists it"),
 
     // Obstacles that the responding peer finds.
     NOT_ENTITLED("authentication is enabled, so a new member needs a peer certificate, or root's present password in"
             + " --initial-root-password-file"),
+    NOT_INTENDED("the intended members are %s; to admit this one, run etcdutl member trim with a list that has it"),
     OTHER_JOIN("member %s is joining"),
     NO_QUORUM("no quorum without this member: %s"),
     NO_HEALTHY_QUORUM("no healthy quorum without this member: %s of %s voters have been connected for %s, and %s are"

@@ -15,7 +15,7 @@ final class PeerRounds {
     interface Round {
         /** Sends the requests that are due, and returns the outcome; null until there is one. */
         @Nullable
-        SupervisorEvent advance() throws IOException;
+        SupervisorEvent advance(long nowNanos) throws IOException;
     }
 
     /** Begins rounds of one kind. */
@@ -60,7 +60,7 @@ final class PeerRounds {
             dueNanos = null;
             current = source.begin();
         }
-        SupervisorEvent outcome = current == null ? null : current.advance();
+        SupervisorEvent outcome = current == null ? null : current.advance(nowNanos);
         if (outcome != null) {
             current = null;
         }

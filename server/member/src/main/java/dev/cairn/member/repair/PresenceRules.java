@@ -6,6 +6,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.Presence.Kind;
 import dev.cairn.member.repair.PresenceRound.Outcome;
 import dev.cairn.member.repair.PresenceRound.Verdict;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * the peers                                                                   verdict
- * none runs; all listed ones are empty, and have this member's plan           BOOTSTRAP
+ * none runs; all listed ones are empty, and consent to this member's plan     BOOTSTRAP
  * none runs                                                                   WAIT
  * they run several clusters, and not exactly one of these has a leader        WAIT
  * their cluster has an unused ID for this member; it is the planned cluster   BOOTSTRAP
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>No second cluster.</b> A member bootstraps only if no listed peer is silent, and a peer that has bootstrapped
  * never reports that it is empty again. So while one listed member keeps its data, nobody bootstraps another cluster.
  * Members that bootstrap at the same time have confirmed to each other that they have the same plan, so they write the
- * same log. A member that has answered and then restarts with a shorter list keeps asking the peers that may have
+ * same log. A member that has consented and then restarts with a shorter list keeps asking the peers that may have
  * bootstrapped on its answer ({@link BootstrapPlan#after}).
  *
  * <p><b>No forgotten vote.</b> An ID is <i>unused</i> if every member of the cluster has answered, and none has seen it
@@ -95,16 +96,24 @@ final class PresenceRules {
         if (!plan.allowed()) {
             return Obstacle.BOOTSTRAPS_NO_CLUSTER.with();
         }
-        List<Refusal> refusals = peers(List.of())
+        return peers(List.of())
                 .map(this::refusalToBootstrapWith)
                 .filter(Objects::nonNull)
-                .toList();
-        // Different lists come first, because a peer that only one of them names may never answer.
-        return refusals.stream()
-                .filter(refusal -> refusal.obstacle() == Obstacle.LISTS_DIFFER)
-                .findFirst()
-                .or(() -> refusals.stream().findFirst())
+                .min(Comparator.comparingInt(PresenceRules::rank))
                 .orElse(null);
+    }
+
+    /**
+     * Different lists come first, because a peer that only one of them names may never answer. An undecided peer comes
+     * last, so that this refusal means that all peers are empty.
+     */
+    private static int rank(Refusal refusal) {
+        return switch (refusal.obstacle()) {
+            case LISTS_DIFFER -> 0;
+            case PEER_HAS_DATA -> 1;
+            case PEER_IS_UNDECIDED -> 3;
+            default -> 2;
+        };
     }
 
     private @Nullable Refusal refusalToBootstrapWith(Member peer) {
@@ -121,7 +130,7 @@ final class PresenceRules {
                                     : Obstacle.PEER_IS_SILENT)
                             .with(label));
         }
-        if (answer.kind() != Kind.EMPTY) {
+        if (answer.hasData()) {
             return Obstacle.PEER_HAS_DATA.with(label);
         }
         if (plan.formerPeers().contains(peer)) {
@@ -130,7 +139,10 @@ final class PresenceRules {
         if (answer.clusterId() == 0) {
             return Obstacle.PEER_BOOTSTRAPS_NO_CLUSTER.with(label);
         }
-        return answer.clusterId() == plan.clusterId() ? null : Obstacle.LISTS_DIFFER.with(label);
+        if (answer.clusterId() != plan.clusterId()) {
+            return Obstacle.LISTS_DIFFER.with(label);
+        }
+        return answer.kind() == Kind.EMPTY ? null : Obstacle.PEER_IS_UNDECIDED.with(label);
     }
 
     /** The member at this member's URLs, if the answers prove that its ID is unused; otherwise null. */

@@ -134,7 +134,14 @@ public final class Repair {
         transport.ask(
                 url,
                 new ReplaceRequest(
-                        record.identity(), config.name(), ownUrls, config.replica(), joins, mode, transport.token()),
+                        record.identity(),
+                        config.name(),
+                        ownUrls,
+                        config.replica(),
+                        joins,
+                        record.reason().cause() == RepairReason.Cause.EMPTY,
+                        mode,
+                        transport.token()),
                 answer -> next = () -> heard(url, answer));
     }
 

@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.cairn.json.JsonWriter;
+import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
@@ -19,11 +20,12 @@ import java.util.function.Function;
  *
  * <pre>
  * request  {"clusterID":"..","memberID":"..","name":"..","peerURLs":[".."],"replica":false,"joins":false,
- *           "process":".."}
+ *           "empty":false,"process":".."}
  * answer   {"clusterID":"..","memberID":"..","kind":"JOIN","directories":"..","removed":false,"reason":"..",
  *           "members":[..]}
  * record   {"clusterID":"..","memberID":"..","step":"ASKING","reason":"..","members":[..]}
- * presence {"clusterID":"..","kind":"RUNS","peerURLs":[".."],"directories":"..","leader":true,"members":[..]}
+ * presence {"clusterID":"..","kind":"RUNS","peerURLs":[".."],"directories":"..","leader":true,"intended":[".."],
+ *           "members":[..]}
  * </pre>
  */
 public final class RepairFormat {
@@ -32,7 +34,7 @@ public final class RepairFormat {
     public static byte[] encode(ReplaceRequest request) {
         JsonWriter json = begin(request.identity()).field("name", request.name());
         json.name("peerURLs").strings(request.peerUrls());
-        json.field("replica", request.replica()).field("joins", request.joins());
+        json.field("replica", request.replica()).field("joins", request.joins()).field("empty", request.empty());
         return end(json.field("process", request.process()));
     }
 
@@ -43,6 +45,7 @@ public final class RepairFormat {
                 .field("kind", presence.kind().name());
         json.name("peerURLs").strings(presence.peerUrls());
         json.field("directories", presence.directoryIds()).field("leader", presence.hasLeader());
+        json.name("intended").strings(presence.intended().peerUrls());
         return end(json, presence.members());
     }
 
@@ -55,7 +58,10 @@ public final class RepairFormat {
                         Long.parseUnsignedLong(text(json, "clusterID"), 16),
                         members(json),
                         text(json, "directories"),
-                        json.get("leader").getAsBoolean()));
+                        json.get("leader").getAsBoolean(),
+                        json.has("intended")
+                                ? new IntendedMembers(list(json, "intended", JsonElement::getAsString))
+                                : IntendedMembers.NONE));
     }
 
     public static byte[] encode(ReplaceResponse answer) {
@@ -79,7 +85,8 @@ public final class RepairFormat {
             boolean replica = json.get("replica").getAsBoolean();
             String process = json.has("process") ? text(json, "process") : "";
             boolean joins = json.has("joins") && json.get("joins").getAsBoolean();
-            return new ReplaceRequest(identity(json), text(json, "name"), urls, replica, joins, mode, process);
+            boolean empty = json.has("empty") && json.get("empty").getAsBoolean();
+            return new ReplaceRequest(identity(json), text(json, "name"), urls, replica, joins, empty, mode, process);
         });
     }
 

@@ -53,9 +53,11 @@ final class RepairRules {
     /**
      * Why the member may not be removed now; null if it may. A member is removed only if a successor could be added
      * afterwards.
+     *
+     * @param isRoutine see {@link Replaced#routine}
      */
     @Nullable
-    Refusal removalRefusal(Cluster.View view, Member old, boolean mayBeConnected) {
+    Refusal removalRefusal(Cluster.View view, Member old, boolean mayBeConnected, boolean isRoutine) {
         if (!mayBeConnected && peers.isActive(old.id())) {
             return Obstacle.STILL_CONNECTED.with(label(old));
         }
@@ -65,12 +67,15 @@ final class RepairRules {
             }
         }
         Refusal refusal = successorRefusal(view, old);
-        return refusal != null ? refusal : repeatRefusal(view, old);
+        return refusal != null || isRoutine ? refusal : repeatRefusal(view, old);
     }
 
     /** Why a successor of this member may not be added now; null if it may. The member may be removed, or new. */
     @Nullable
     Refusal successorRefusal(Cluster.View view, Member old) {
+        if (view.intended().excludes(old.peerUrls())) {
+            return Obstacle.NOT_INTENDED.with(String.join(",", view.intended().peerUrls()));
+        }
         long sinceNanos = host.clock().nanos() - HEALTHY.toNanos();
         List<Member> voters = view.voters();
         long healthy = sources(view, old.id()).stream()
@@ -93,7 +98,7 @@ final class RepairRules {
 
     private @Nullable Refusal repeatRefusal(Cluster.View view, Member old) {
         List<Duration> ages = view.replaced().stream()
-                .filter(earlier -> earlier.member().hasAnyOf(old.peerUrls()))
+                .filter(earlier -> !earlier.routine() && earlier.member().hasAnyOf(old.peerUrls()))
                 .map(this::age)
                 .filter(age -> age.compareTo(WINDOW) < 0)
                 .sorted()

@@ -9,6 +9,7 @@ import java.util.List;
  * @param identity the IDs under which the member has run so far; both are 0 if the member does not know them
  * @param replica whether the successor is to stay a learner in any case
  * @param joins whether the sender asks to be added if the cluster has no member at its URLs; its member ID is then 0
+ * @param empty whether the sender has started with an empty data directory
  * @param process the random token that the sender serves at its peer URLs; empty if its build has no such token
  */
 public record ReplaceRequest(
@@ -17,6 +18,7 @@ public record ReplaceRequest(
         List<String> peerUrls,
         boolean replica,
         boolean joins,
+        boolean empty,
         Mode mode,
         String process) {
     /**

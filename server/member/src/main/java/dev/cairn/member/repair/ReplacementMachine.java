@@ -72,7 +72,8 @@ import org.jspecify.annotations.Nullable;
  *   other URLs
  * </pre>
  *
- * The {@link RepairRules} require that the other voters form a quorum and have been connected for 5 s, that no other
+ * The {@link RepairRules} require that the intended members do not exclude the member, that
+ * the other voters form a quorum and have been connected for 5 s, that no other
  * repair is under way, that {@code --max-learners} allows another learner, and that the member was not repaired just
  * before. For REPLACE, the member must also be disconnected. In addition, the peer must have verified its own store,
  * and for COMPARE the hashes of the other voters must be equal. A member sends REPLACE only after every connected voter

@@ -221,12 +221,21 @@ public final class Replacements {
         }
 
         private void remove(Removing state) {
-            ByteString context = new Replaced(state.old(), host.wallClockMillis(), true).encode();
+            boolean routine = isRoutine(parts.cluster().view());
+            ByteString context = new Replaced(state.old(), host.wallClockMillis(), true, routine).encode();
             Completion<Cluster.View> then = then(state, "MemberRemove", "removed a member", oldId, () -> {
                 metrics.memberRemoved.increment();
                 FailPoint.REPAIR_AFTER_REMOVE.hit();
             });
             parts.raft().change(ConfChangeType.REMOVE_NODE, oldId, context, then);
+        }
+
+        private boolean isRoutine(Cluster.View view) {
+            Member old = view.member(oldId);
+            return request.empty()
+                    && old != null
+                    && old.published()
+                    && !old.equals(RepairIds.awaitingPromotion(local.clusterId(), view));
         }
 
         private void disarm(Disarming state) {
@@ -243,7 +252,8 @@ public final class Replacements {
                 metrics.learnerAdded.increment();
                 FailPoint.REPAIR_AFTER_ADD.hit();
             });
-            parts.raft().change(ConfChangeType.ADD_LEARNER_NODE, id, MemberFormat.encode(state.learner()), then);
+            ByteString context = MemberFormat.encodeChange(MemberFormat.Change.requestedBy(state.learner()));
+            parts.raft().change(ConfChangeType.ADD_LEARNER_NODE, id, context, then);
         }
 
         /** Audits and logs the outcome of a proposal, and passes it to the machine. */
@@ -304,7 +314,7 @@ public final class Replacements {
         public @Nullable Refusal refusal(Cluster.View view, Member old) {
             Refusal byRules = view.member(old.id()) == null
                     ? rules.successorRefusal(view, old)
-                    : rules.removalRefusal(view, old, request.mode() != Mode.REPLACE);
+                    : rules.removalRefusal(view, old, request.mode() != Mode.REPLACE, isRoutine(view));
             if (byRules != null) {
                 return byRules;
             }

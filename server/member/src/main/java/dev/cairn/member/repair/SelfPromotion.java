@@ -2,6 +2,7 @@ package dev.cairn.member.repair;
 
 import static dev.cairn.member.repair.HashComparison.PENDING;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
@@ -12,6 +13,7 @@ import dev.cairn.raft.message.ConfChangeType;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,12 +24,19 @@ import org.slf4j.LoggerFactory;
  * <p>The learner has caught up when a linearizable read takes no longer than an election timeout, because such a read
  * waits until the learner has applied everything that was committed. Its hash must then equal that of every connected
  * voter. Otherwise it may have copied a wrong store, and promoting it could give that store a majority.
+ *
+ * <p>A learner that the intended members exclude is not promoted. Its addition may be committed just after the list,
+ * but then its read shows the list. So whoever declares a list, and then removes the members outside it, knows that no
+ * other will vote. The leader removes such a learner, which would block all joins and repairs.
  */
 public final class SelfPromotion {
     private static final Logger LOG = LoggerFactory.getLogger(SelfPromotion.class);
 
     /** The interval at which {@link #check} is to be called. */
     public static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** Tells this removal from an operator's, which has no context. */
+    private static final ByteString UNINTENDED = ByteString.copyFromUtf8("unintended");
 
     private final Replacements.Parts parts;
     private final long self;
@@ -46,7 +55,32 @@ public final class SelfPromotion {
         if (due && published && busy.compareAndSet(false, true)) {
             long begunNanos = parts.host().clock().nanos();
             parts.reads().await(Completion.of(index -> promote(begunNanos), error -> busy.set(false)));
+        } else if (parts.status().isLeader() && unintendedLearner() != null && busy.compareAndSet(false, true)) {
+            parts.reads().await(Completion.of(index -> removeUnintended(), error -> busy.set(false)));
         }
+    }
+
+    private @Nullable Member unintendedLearner() {
+        Cluster.View view = parts.cluster().view();
+        Member learner = view.intended().isDeclared()
+                ? RepairIds.awaitingPromotion(parts.cluster().identity().clusterId(), view)
+                : null;
+        return learner != null && view.intended().excludes(learner.peerUrls()) ? learner : null;
+    }
+
+    private void removeUnintended() {
+        Member learner = unintendedLearner();
+        if (learner == null) {
+            busy.set(false);
+            return;
+        }
+        Completion<Cluster.View> then = Completion.of(
+                members -> {
+                    parts.host().audit("MemberRemove", MemberIdentity.hex(learner.id()) + " not intended", "OK");
+                    busy.set(false);
+                },
+                error -> busy.set(false));
+        parts.raft().change(ConfChangeType.REMOVE_NODE, learner.id(), UNINTENDED, then);
     }
 
     private void promote(long begunNanos) {
@@ -57,7 +91,7 @@ public final class SelfPromotion {
             logged = true;
             LOG.error("repair: this member stays a learner; {}", obstacle);
         }
-        if (obstacle != null || !RepairIds.awaitsPromotion(parts.cluster(), self)) {
+        if (obstacle != null || !RepairIds.awaitsPromotion(parts.cluster(), self) || unintendedLearner() != null) {
             busy.set(false);
             return;
         }

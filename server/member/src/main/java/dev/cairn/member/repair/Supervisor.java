@@ -29,6 +29,7 @@ import dev.cairn.member.repair.SupervisorEvent.Failed;
 import dev.cairn.member.repair.SupervisorEvent.Fault;
 import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
+import dev.cairn.member.repair.SupervisorEvent.ListChecked;
 import dev.cairn.member.repair.SupervisorEvent.Loaded;
 import dev.cairn.member.repair.SupervisorEvent.Published;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
@@ -40,6 +41,7 @@ import dev.cairn.member.repair.SupervisorEvent.Tick;
 import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorState.Checking;
 import dev.cairn.member.repair.SupervisorState.Closed;
+import dev.cairn.member.repair.SupervisorState.Copy;
 import dev.cairn.member.repair.SupervisorState.Damaged;
 import dev.cairn.member.repair.SupervisorState.Ended;
 import dev.cairn.member.repair.SupervisorState.Retired;
@@ -56,6 +58,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -90,6 +93,12 @@ public final class Supervisor implements Duty {
          * @param listens whether to answer at the peer URLs
          */
         Pause pause(boolean listens) throws IOException, StartException, InterruptedException;
+
+        /**
+         * Looks for backups of the planned cluster where the member would write its own. Called during a pause; never
+         * blocks. The result is empty if there are none, or if the member takes no backups.
+         */
+        CompletableFuture<Optional<Refusal>> consultBackups(BootstrapPlan plan);
 
         RepairMetrics metrics();
     }
@@ -209,7 +218,7 @@ public final class Supervisor implements Duty {
 
     private boolean isUnattached() {
         SupervisorState now = state;
-        return now instanceof Seeking || now instanceof Checking || now instanceof Retired;
+        return now instanceof Seeking || now instanceof Checking || now instanceof Retired || now instanceof Copy;
     }
 
     /** The answer to a {@link PresenceRound} during a pause; null if the member has none yet, or is about to start. */
@@ -254,10 +263,13 @@ public final class Supervisor implements Duty {
         if (state instanceof Running) {
             return observe(Objects.requireNonNull(run), nowNanos);
         }
-        if (state instanceof Retired || isOver()) {
+        if (state instanceof Copy || isOver()) {
             return null;
         }
-        return files.volume().equals(examined) ? rounds.advance(nowNanos) : new VolumeChanged();
+        // A retired member joins with whatever files it then has, so a change of them does not concern it yet.
+        return state instanceof Retired || files.volume().equals(examined)
+                ? rounds.advance(nowNanos)
+                : new VolumeChanged();
     }
 
     private Loaded load() throws IOException {
@@ -319,33 +331,52 @@ public final class Supervisor implements Duty {
         return run != null ? run.transport() : Objects.requireNonNull(pause).transport();
     }
 
-    private void startPresenceRounds(long nowNanos) throws IOException, StartException {
+    private void startPresenceRounds(long nowNanos) throws StartException {
         BootstrapPlan listed = BootstrapPlan.of(config);
-        RepairRecord record = journal.record();
-        if (isEmptyAndSeeking()) {
-            journal.save(new RepairRecord(
-                    record.step(), record.reason(), record.identity(), listed.union(record.members())));
-            presence = Presence.empty(listed);
+        if (!isEmptyAndSeeking()) {
+            rounds.start(() -> roundOf(listed.allowing(false), null), nowNanos);
+            return;
         }
-        BootstrapPlan plan = isEmptyAndSeeking() ? listed.after(record.members()) : listed.allowing(false);
-        rounds.start(() -> roundOf(new PresenceRound(plan, transport())), nowNanos);
+        BootstrapPlan plan = listed.after(journal.record().members());
+        BootstrapConsent consent = new BootstrapConsent(listed, journal, () -> host.consultBackups(listed), nowNanos);
+        presence = consent.presence();
+        rounds.start(() -> roundOf(plan, consent), nowNanos);
     }
 
-    private static PeerRounds.Round roundOf(PresenceRound round) {
-        return () -> {
+    /** @param consent null if the member has data */
+    private PeerRounds.Round roundOf(BootstrapPlan plan, @Nullable BootstrapConsent consent) {
+        PresenceRound round = new PresenceRound(plan, transport());
+        return nowNanos -> {
             PresenceRound.Outcome outcome = round.advance();
+            if (outcome != null && consent != null) {
+                outcome = consent.review(outcome, nowNanos);
+                presence = consent.presence();
+            }
             return outcome == null ? null : new RoundEnded(outcome);
         };
+    }
+
+    /** A round in which a retired member asks its former peers whether it is listed again. */
+    private PeerRounds.Round askForListing() {
+        RepairRecord record = journal.record();
+        List<String> own = EtcdUrl.texts(config.initialAdvertisePeerUrls());
+        Poll poll = new Poll(transport(), own);
+        poll.ask(config.initialPeerUrlsOfOthers());
+        record.members().forEach(member -> poll.ask(member.peerUrls()));
+        return nowNanos -> poll.isComplete()
+                ? new ListChecked(
+                        poll.answers().values().stream().anyMatch(peer -> peer.recalls(record.identity(), own)))
+                : null;
     }
 
     private PeerRounds.Round roundOf(CopyCheck check) {
         Poll poll = new Poll(transport(), List.of());
         poll.ask(check.peerUrls());
-        return () -> poll.isComplete() ? new Checked(check.refusal(poll.answers())) : null;
+        return nowNanos -> poll.isComplete() ? new Checked(check.refusal(poll.answers())) : null;
     }
 
     private PeerRounds.Round roundOf(Repair repair) {
-        return () -> {
+        return nowNanos -> {
             ReplaceResponse response = repair.advance();
             return response == null ? null : eventOf(response);
         };
@@ -460,6 +491,7 @@ public final class Supervisor implements Duty {
             }
             case ASK -> rounds.start(this::askForReplacement, nowNanos);
             case ASK_PRESENCE -> startPresenceRounds(nowNanos);
+            case ASK_LISTING -> rounds.start(this::askForListing, nowNanos);
             case RECORD_REMOVAL -> journal.save(journal.record().at(Step.REMOVED));
             case REFUSE_FORCED_START ->
                 throw new StartException("--force-new-cluster is refused: a repair has replaced this member, and its"

@@ -22,10 +22,12 @@ sealed interface SupervisorAction {
         /** Begins a round of requests ({@link Repair}) at once. */
         ASK,
         /**
-         * Records the listed peers, answers their questions from then on, and begins a {@link PresenceRound} at once.
+         * Answers the questions of the listed peers from then on, and begins a {@link PresenceRound} at once.
          * Fails the start if the flags do not list this member.
          */
         ASK_PRESENCE,
+        /** Begins a round at once that leads to {@code ListChecked}. */
+        ASK_LISTING,
         /** Records durably that the member ID is removed. */
         RECORD_REMOVAL,
         /** Fails the start, because {@code --force-new-cluster} would use files that a repair has given up. */
@@ -52,7 +54,7 @@ sealed interface SupervisorAction {
     /** Begins a round of this check at once. */
     record Check(CopyCheck check) implements SupervisorAction {}
 
-    /** Reports why the member stays out of its cluster, and sends no more rounds. */
+    /** Reports why the member stays out of its cluster. */
     record Retire(Refusal refusal) implements SupervisorAction {}
 
     /** Fails the start. */

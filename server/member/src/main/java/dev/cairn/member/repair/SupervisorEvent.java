@@ -24,6 +24,9 @@ sealed interface SupervisorEvent {
     /** A {@link PresenceRound} has ended. */
     record RoundEnded(PresenceRound.Outcome outcome) implements SupervisorEvent {}
 
+    /** A retired member has asked its former peers whether the intended members name it again. */
+    record ListChecked(boolean isListed) implements SupervisorEvent {}
+
     /** The log and the store are open. */
     record Started() implements SupervisorEvent {}
 

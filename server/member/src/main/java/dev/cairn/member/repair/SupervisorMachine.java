@@ -22,6 +22,7 @@ import dev.cairn.member.repair.SupervisorEvent.Failed;
 import dev.cairn.member.repair.SupervisorEvent.Fault;
 import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
+import dev.cairn.member.repair.SupervisorEvent.ListChecked;
 import dev.cairn.member.repair.SupervisorEvent.Loaded;
 import dev.cairn.member.repair.SupervisorEvent.Published;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
@@ -88,7 +89,8 @@ import org.jspecify.annotations.Nullable;
  * SettingAside  FilesMoved                                                     Closed; it then joins as a learner
  * </pre>
  *
- * With {@code --auto-join}, these rows come first. {@link JoinMachine} has the transitions from Seeking and Checking.
+ * With {@code --auto-join}, these rows come first. {@link JoinMachine} has the transitions from Seeking,
+ * Checking and Retired.
  *
  * <pre>
  * Closed        Loaded         the record says that the member is removed      Starting, which fails at once
@@ -96,7 +98,7 @@ import org.jspecify.annotations.Nullable;
  * Starting      Failed         NO_DATA, or REMOVED without having asked        Seeking
  * Unpublished   Failed         REMOVED, with no cause for a repair             Seeking
  * Serving, Damaged
- *               Failed         REMOVED without having asked                    Retired, for as long as the process runs
+ *               Failed         REMOVED without having asked                    Retired
  * Asking, Removed
  *               Rejected                                                       Closed, and then Seeking
  * </pre>
@@ -242,6 +244,9 @@ final class SupervisorMachine {
         if (state instanceof Seeking seeking) {
             return JoinMachine.transition(seeking, event, nowNanos);
         }
+        if (state instanceof Retired retired && event instanceof ListChecked checked) {
+            return JoinMachine.transition(retired, checked);
+        }
         if (state instanceof SettingAside && event instanceof FilesMoved) {
             return to(new Closed(null), Do.UNLOCK);
         }
@@ -303,7 +308,7 @@ final class SupervisorMachine {
         Directory directory = failed.directory();
         boolean isRemoved = failed.fault() == Fault.REMOVED && !hasAsked(directory);
         if (isRemoved && (state instanceof Serving || state instanceof Damaged)) {
-            return to(new Retired(), Do.STOP, Do.RECORD_REMOVAL, new Retire(Obstacle.RETIRED.with()));
+            return to(new Retired(), Do.STOP, Do.RECORD_REMOVAL, new Retire(Obstacle.RETIRED.with()), Do.ASK_LISTING);
         }
         // A learner that was removed before it had served has no directory IDs with which to ask for a repair.
         boolean seeks = state instanceof Starting

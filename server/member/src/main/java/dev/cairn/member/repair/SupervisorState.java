@@ -83,10 +83,13 @@ sealed interface SupervisorState {
             @Nullable Long disagreementNanos) implements SupervisorState {}
 
     /**
-     * The member has {@code --auto-join}, and an operator has removed it while it served, or has put back an old copy
-     * of its files. The process stays, because a service manager would restart it, and it might then join or serve.
+     * The member has {@code --auto-join}, and was removed while it served. It waits until the intended members name it.
+     * The process stays, because a service manager would restart it, and a cluster without that list would admit it.
      */
     record Retired() implements SupervisorState {}
+
+    /** The member has {@code --auto-join}, and its files are a copy. It stays down for as long as the process runs. */
+    record Copy() implements SupervisorState {}
 
     /** The cluster has a new ID for the member, and the old files are being moved. */
     record SettingAside() implements SupervisorState {}

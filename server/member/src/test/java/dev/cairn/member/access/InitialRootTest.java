@@ -6,12 +6,15 @@ import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.password.PasswordHasher;
+import dev.cairn.auth.password.PasswordRequests;
 import dev.cairn.member.api.Completion;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
+import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
@@ -52,6 +55,8 @@ class InitialRootTest {
                 users.grantRole(request.getAuthUserGrantRole());
             } else if (request.hasAuthRoleAdd()) {
                 users.addRole(request.getAuthRoleAdd());
+            } else if (request.hasAuthRoleDelete()) {
+                users.deleteRole(request.getAuthRoleDelete());
             } else {
                 users.enable();
             }
@@ -78,29 +83,47 @@ class InitialRootTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3, 4})
+    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6})
     void shouldServeOnlyWithAuthenticationWhereverAnEarlierStartHasCrashed(int stepsBeforeCrash) throws AuthException {
         run(stepsBeforeCrash, List.of(member("first")));
         List<InitialRoot> members = List.of(member("second"), member("second"));
 
-        for (int step = 0; step < 5; step++) {
+        for (int step = 0; step < 7; step++) {
             run(1, members);
             assertThat(users.snapshot().isEnabled() || !members.get(0).done().isDone())
                     .isTrue();
         }
 
         assertThat(members).allMatch(member -> member.done().isDone());
-        assertThat(hasPassword(stepsBeforeCrash == 0 ? "second" : "first")).isTrue();
+        assertThat(hasPassword(stepsBeforeCrash < 2 ? "second" : "first")).isTrue();
+        assertThat(users.snapshot().roleNames()).containsExactly("root");
     }
 
     @Test
     void shouldLeaveAuthenticationOffOnceAnOperatorHasDisabledIt() {
-        run(5, List.of(member("secret")));
+        run(7, List.of(member("secret")));
         users.disable();
         tables.applied(++index, 1);
 
         InitialRoot restarted = member("secret");
         run(1, List.of(restarted));
+
+        assertThat(restarted.done()).isDone();
+        assertThat(users.snapshot().isEnabled()).isFalse();
+    }
+
+    @Test
+    void shouldLeaveAuthenticationOffForARootThatAnOperatorHasMadeWithoutTheRole() throws AuthException {
+        var root = AuthUserAddRequest.newBuilder().setName("root").setPassword("secret");
+        users.addUser(PasswordRequests.hashed(root.build(), hasher));
+        users.grantRole(AuthUserGrantRoleRequest.newBuilder()
+                .setUser("root")
+                .setRole("root")
+                .build());
+        tables.applied(++index, 1);
+
+        InitialRoot restarted = member("secret");
+        run(7, List.of(restarted));
 
         assertThat(restarted.done()).isDone();
         assertThat(users.snapshot().isEnabled()).isFalse();

@@ -10,10 +10,13 @@ import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
 import dev.cairn.member.membership.ChangeListener;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.membership.Replaced;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
@@ -32,6 +35,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,6 +145,53 @@ class ClusterEntriesTest {
         change(ConfChangeType.ADD_LEARNER_NODE, member(3, true));
         change(ConfChangeType.ADD_LEARNER_NODE, member(4, true));
         assertThat(events).containsExactly("change null", "change TOO_MANY_LEARNERS");
+    }
+
+    private IntendedMembers declare(long... ids) {
+        IntendedMembers list = new IntendedMembers(LongStream.of(ids)
+                .mapToObj(id -> member(id, false).peerUrls().get(0))
+                .toList());
+        apply(list.proposal());
+        return list;
+    }
+
+    @Test
+    void shouldKeepTheIntendedMembersThroughChangesThatDoNotContradictThem() {
+        IntendedMembers list = declare(SELF, 3);
+        assertThat(reloaded().intended()).isEqualTo(list);
+
+        change(ConfChangeType.REMOVE_NODE, OTHER, ByteString.EMPTY);
+        change(ConfChangeType.ADD_NODE, member(3, false));
+        change(ConfChangeType.REMOVE_NODE, 3, new Replaced(member(3, false), 0, true, false).encode());
+        var late = MemberFormat.Change.requestedBy(member(4, true));
+        change(ConfChangeType.ADD_LEARNER_NODE, 4, MemberFormat.encodeChange(late));
+
+        assertThat(events).containsOnly("change null");
+        assertThat(reloaded().intended()).isEqualTo(list);
+    }
+
+    @Test
+    void shouldWithdrawTheIntendedMembersWhenAnOperatorContradictsThem() {
+        List<Runnable> changes = List.of(
+                () -> change(ConfChangeType.ADD_LEARNER_NODE, member(3, true)),
+                () -> change(ConfChangeType.UPDATE_NODE, member(3, true).withPeerUrls(List.of("http://moved:3"))),
+                () -> change(ConfChangeType.REMOVE_NODE, OTHER, ByteString.EMPTY));
+        for (Runnable contradiction : changes) {
+            declare(SELF, OTHER);
+            contradiction.run();
+            assertThat(cluster.view().intended()).isEqualTo(IntendedMembers.NONE);
+            assertThat(reloaded().intended()).isEqualTo(IntendedMembers.NONE);
+        }
+    }
+
+    @Test
+    void shouldIgnoreTheIntendedMembersOfAStoreWhoseMembersARestoreOrAnotherServerHasChanged() {
+        declare(SELF, OTHER);
+
+        store.put(Table.MEMBERS, ByteString.copyFromUtf8("3"), MemberFormat.encode(member(3, false)));
+        store.applied(++index, 1);
+
+        assertThat(reloaded().intended()).isEqualTo(IntendedMembers.NONE);
     }
 
     @Test

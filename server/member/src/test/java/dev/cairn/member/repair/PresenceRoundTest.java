@@ -63,18 +63,18 @@ class PresenceRoundTest {
     @Test
     void shouldBootstrapOnlyWhenEveryListedPeerIsEmptyAndHasThePlan() throws Exception {
         BootstrapPlan plan = plan(1, 3);
-        answer(2, Presence.empty(plan(2, 3)));
+        answer(2, Presence.empty(plan(2, 3), true));
         assertWaits(plan, Obstacle.PEER_IS_SILENT);
-        answer(3, Presence.empty(plan(2, 3)));
+        answer(3, Presence.empty(plan(2, 3), true));
         assertWaits(plan, Obstacle.ANSWERED_BY_OTHER);
         answer(3, Presence.stopped(urls(3), List.of(), ""));
         assertWaits(plan, Obstacle.PEER_HAS_DATA);
-        answer(3, Presence.empty(plan(3, 3, "--initial-cluster-state=existing")));
+        answer(3, Presence.empty(plan(3, 3, "--initial-cluster-state=existing"), true));
         assertWaits(plan, Obstacle.PEER_BOOTSTRAPS_NO_CLUSTER);
-        answer(3, Presence.empty(plan(3, 3, "--initial-cluster-token=other")));
+        answer(3, Presence.empty(plan(3, 3, "--initial-cluster-token=other"), true));
         assertWaits(plan, Obstacle.LISTS_DIFFER);
 
-        answer(3, Presence.empty(plan(3, 3)));
+        answer(3, Presence.empty(plan(3, 3), true));
         assertWaits(plan.allowing(false), Obstacle.BOOTSTRAPS_NO_CLUSTER);
         assertWaits(plan(1, 5), Obstacle.LISTS_DIFFER);
         assertThat(outcomeOf(plan))
@@ -89,12 +89,12 @@ class PresenceRoundTest {
     @Test
     void shouldAskThePeersOfAnEarlierListUnlessTheNewOneIsTheirMajority() throws Exception {
         BootstrapPlan shrunk = plan(1, 1).after(plan(1, 3).members());
-        answer(2, Presence.empty(plan(2, 3)));
+        answer(2, Presence.empty(plan(2, 3), true));
         assertWaits(shrunk, Obstacle.FORMER_PEER_IS_SILENT);
         runs(3, FakeCluster.ID, List.of(member(3)), "", true);
         assertThat(outcomeOf(shrunk).verdict()).isEqualTo(Verdict.ASK);
 
-        answer(3, Presence.empty(plan(3, 3)));
+        answer(3, Presence.empty(plan(3, 3), true));
         assertThat(outcomeOf(shrunk).members()).containsExactly(shrunk.self());
         assertThat(outcomeOf(plan(1, 3).after(plan(1, 5).members())).verdict()).isEqualTo(Verdict.BOOTSTRAP);
     }

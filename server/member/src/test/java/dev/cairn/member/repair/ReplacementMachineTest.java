@@ -37,7 +37,7 @@ class ReplacementMachineTest implements ReplacementMachine.Checks {
     private static List<Event> events() {
         FakeCluster fake = new FakeCluster(3);
         List<Cluster.View> views = new ArrayList<>(List.of(fake.cluster.view()));
-        fake.cluster.remove(3, new Replaced(OLD, 0, true).encode());
+        fake.cluster.remove(3, new Replaced(OLD, 0, true, false).encode());
         views.add(fake.cluster.view());
         fake.cluster.add(new Member(9, OLD.peerUrls(), true, "", List.of()));
         views.add(fake.cluster.view());
@@ -59,7 +59,7 @@ class ReplacementMachineTest implements ReplacementMachine.Checks {
     @CsvSource({"CHECK, Answered Dialling", "COMPARE, Answered", "REPLACE, Adding Answered Disarming Removing"})
     void shouldFollowItsTable(Mode mode, String afterConfirmed) {
         ReplaceRequest request = new ReplaceRequest(
-                new MemberIdentity(FakeCluster.ID, 3), "m3", OLD.peerUrls(), false, false, mode, "token");
+                new MemberIdentity(FakeCluster.ID, 3), "m3", OLD.peerUrls(), false, false, false, mode, "token");
         ReplacementMachine machine = new ReplacementMachine(new MemberIdentity(FakeCluster.ID, 1), request, this);
         List<State> states = List.of(
                 new Confirming(),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class ReplacementsTest {
@@ -30,6 +32,7 @@ class ReplacementsTest {
                 new MemberIdentity(id == 0 ? 0 : FakeCluster.ID, id),
                 "m" + member,
                 urls(member),
+                false,
                 false,
                 false,
                 mode,
@@ -77,7 +80,8 @@ class ReplacementsTest {
 
     private ReplaceResponse join(long member, boolean replica, Predicate<Member> mayAsk, boolean mayAdd) {
         var identity = new MemberIdentity(FakeCluster.ID, 0);
-        var request = new ReplaceRequest(identity, "m" + member, urls(member), replica, true, Mode.REPLACE, "token");
+        var request =
+                new ReplaceRequest(identity, "m" + member, urls(member), replica, true, false, Mode.REPLACE, "token");
         List<ReplaceResponse> answers = new ArrayList<>();
         fake.newPeer().serve(request, mayAsk, mayAdd, answers::add);
         fake.applyAll();
@@ -92,11 +96,64 @@ class ReplacementsTest {
         String[] flags = {"--replica", "--initial-cluster-state=existing", "--max-learners=2"};
         var peer = new Replacements(fake.parts(ofReplica, read -> read.complete(1L), flags));
         var request = new ReplaceRequest(
-                new MemberIdentity(FakeCluster.ID, 0), "m4", urls(4), false, true, Mode.REPLACE, "token");
+                new MemberIdentity(FakeCluster.ID, 0), "m4", urls(4), false, true, false, Mode.REPLACE, "token");
         List<ReplaceResponse> answers = new ArrayList<>();
         peer.serve(request, any -> true, true, answers::add);
         assertThat(fake.proposed).isEmpty();
         assertThat(answers).containsExactly(ReplaceResponse.UNKNOWN);
+    }
+
+    private void declare(long... members) {
+        fake.cluster.declare(new IntendedMembers(LongStream.of(members)
+                .mapToObj(FakeCluster::urls)
+                .flatMap(List::stream)
+                .toList()));
+    }
+
+    @Test
+    void shouldAddAndRepairOnlyIntendedMembers() {
+        declare(1, 2, 5);
+
+        assertWaits(join(4, false, any -> true, true), "the intended members are", 3);
+        assertWaits(join(4, true, any -> true, true), "the intended members are", 3);
+        assertWaits(ask(3, 3), "the intended members are", 3);
+        assertThat(join(5, false, any -> true, true).kind()).isEqualTo(Kind.JOIN);
+    }
+
+    @Test
+    void shouldRemoveAndNeverPromoteALearnerThatWasAddedJustAfterTheList() {
+        long learner = join(4, false, any -> true, true).identity().memberId();
+        declare(1, 2, 3);
+
+        Cluster ofLearner = new Cluster(new MemberIdentity(FakeCluster.ID, learner), fake.tables);
+        new SelfPromotion(fake.parts(ofLearner, fake::read)).check(true);
+        assertThat(fake.proposed).isEmpty();
+
+        new SelfPromotion(fake.parts(fake.cluster, fake::read)).check(true);
+        fake.applyAll();
+        assertThat(fake.cluster.view().removed()).containsExactly(learner);
+    }
+
+    /** A member without a persistent volume comes back empty at each rolling update. */
+    @Test
+    void shouldNotCountTheRestartsOfAnEmptyVoterAsRepairs() {
+        long id = 3;
+        for (int restart = 0; restart < 8; restart++) {
+            fake.cluster.updateAttributes(id, "m3", List.of("http://127.0.0.1:33"));
+            fake.connected.remove(id);
+            var identity = new MemberIdentity(FakeCluster.ID, id);
+            ReplaceResponse answer = ask(
+                    new ReplaceRequest(identity, "m3", urls(3), false, false, true, Mode.REPLACE, "token"),
+                    any -> true);
+            assertThat(answer.kind()).as(answer.refusal().text()).isEqualTo(Kind.JOIN);
+            id = answer.identity().memberId();
+            fake.cluster.promote(id);
+        }
+        fake.cluster.updateAttributes(id, "m3", List.of());
+
+        // Damage still counts, from the first time.
+        long successor = repair(3, id);
+        assertWaits(ask(3, successor), "pausing for 10s", successor);
     }
 
     @Test
@@ -244,7 +301,8 @@ class ReplacementsTest {
         assertWaits(ask(1, 1), "the peer that was asked", 1);
         assertWaits(
                 ask(
-                        new ReplaceRequest(new MemberIdentity(5, 3), "m3", urls(3), false, false, Mode.REPLACE, ""),
+                        new ReplaceRequest(
+                                new MemberIdentity(5, 3), "m3", urls(3), false, false, false, Mode.REPLACE, ""),
                         any -> true),
                 "belongs to cluster 5",
                 3);

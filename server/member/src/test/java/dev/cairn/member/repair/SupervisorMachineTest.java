@@ -16,6 +16,7 @@ import dev.cairn.member.repair.SupervisorEvent.Failed;
 import dev.cairn.member.repair.SupervisorEvent.Fault;
 import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
+import dev.cairn.member.repair.SupervisorEvent.ListChecked;
 import dev.cairn.member.repair.SupervisorEvent.Loaded;
 import dev.cairn.member.repair.SupervisorEvent.Published;
 import dev.cairn.member.repair.SupervisorEvent.Refused;
@@ -30,6 +31,7 @@ import dev.cairn.member.repair.SupervisorMachine.Transition;
 import dev.cairn.member.repair.SupervisorState.Asking;
 import dev.cairn.member.repair.SupervisorState.Checking;
 import dev.cairn.member.repair.SupervisorState.Closed;
+import dev.cairn.member.repair.SupervisorState.Copy;
 import dev.cairn.member.repair.SupervisorState.Damaged;
 import dev.cairn.member.repair.SupervisorState.Ended;
 import dev.cairn.member.repair.SupervisorState.Removed;
@@ -79,7 +81,7 @@ class SupervisorMachineTest {
         }
         states.addAll(List.of(new Seeking(false, true, "", 0, null), new Seeking(true, false, IDS, 0, 0L)));
         states.addAll(List.of(new Checking(0, null), new Checking(-2 * LATE, null)));
-        states.addAll(List.of(new Retired(), new SettingAside(), new Ended(null)));
+        states.addAll(List.of(new Retired(), new Copy(), new SettingAside(), new Ended(null)));
         return states;
     }
 
@@ -106,7 +108,7 @@ class SupervisorMachineTest {
         for (Step step : Step.values()) {
             events.addAll(List.of(new Loaded(step, null), new Loaded(step, CHECK)));
         }
-        events.add(new Checked(null));
+        events.addAll(List.of(new Checked(null), new ListChecked(true), new ListChecked(false)));
         events.addAll(List.of(new Started(), new Published(), new Tick(null), new Tick("a checksum")));
         for (Directory directory : directories()) {
             Arrays.stream(Fault.values()).forEach(fault -> events.add(new Failed(fault, DAMAGE, directory)));
@@ -176,8 +178,9 @@ class SupervisorMachineTest {
                         Seeking RoundEnded: Closed Ended Seeking SettingAside
                         Seeking Rejected: Seeking
                         Seeking VolumeChanged: Closed
-                        Checking Checked: Checking Ended Retired Starting
+                        Checking Checked: Checking Copy Ended Starting
                         Checking VolumeChanged: Closed
+                        Retired ListChecked: Closed Retired
                         SettingAside FilesMoved: Closed
                         """);
     }

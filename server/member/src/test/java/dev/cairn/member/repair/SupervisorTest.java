@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -137,6 +138,11 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     @Override
     public Supervisor.Pause pause(boolean listens) {
         return new Supervisor.Pause(this, () -> {});
+    }
+
+    @Override
+    public CompletableFuture<Optional<Refusal>> consultBackups(BootstrapPlan plan) {
+        return CompletableFuture.completedFuture(Optional.empty());
     }
 
     @Override
@@ -279,7 +285,14 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
         fake.newPeer()
                 .serve(
                         new ReplaceRequest(
-                                new MemberIdentity(FakeCluster.ID, 3), "m3", urls(3), false, false, Mode.REPLACE, ""),
+                                new MemberIdentity(FakeCluster.ID, 3),
+                                "m3",
+                                urls(3),
+                                false,
+                                false,
+                                false,
+                                Mode.REPLACE,
+                                ""),
                         any -> true,
                         false,
                         answer -> {});
@@ -430,7 +443,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     void shouldNotOpenItsFilesAgainOnceAPeerHasAppliedItsRemoval() throws Exception {
         startFailure = null;
         Supervisor supervisor = run(process(), 3);
-        fake.cluster.remove(3, new Replaced(new Member(3, urls(3), false, "m3", List.of()), 0, true).encode());
+        fake.cluster.remove(3, new Replaced(new Member(3, urls(3), false, "m3", List.of()), 0, true, false).encode());
         fake.quorum = false;
 
         Objects.requireNonNull(running).failure().complete(new DamagedStoreException("a checksum"));

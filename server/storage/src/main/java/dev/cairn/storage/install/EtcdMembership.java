@@ -2,6 +2,7 @@ package dev.cairn.storage.install;
 
 import dev.cairn.member.api.V2Entry;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
@@ -82,7 +83,12 @@ public record EtcdMembership(Cluster.View cluster, Cluster.View stored, List<Mem
         String version = reported.version() == null ? stored.version() : reported.version();
         return new EtcdMembership(
                 new Cluster.View(
-                        List.copyOf(members), reported.removed(), version, stored.downgradeTarget(), stored.replaced()),
+                        List.copyOf(members),
+                        reported.removed(),
+                        version,
+                        stored.downgradeTarget(),
+                        stored.replaced(),
+                        IntendedMembers.NONE),
                 stored,
                 List.copyOf(former));
     }

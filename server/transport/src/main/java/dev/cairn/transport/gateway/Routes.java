@@ -84,6 +84,8 @@ final class Routes {
         BY_PATH.put("/v3/cairn/quota/list", AdminGrpc.getQuotaListMethod());
         BY_PATH.put("/v3/cairn/quota/set", AdminGrpc.getQuotaSetMethod());
         BY_PATH.put("/v3/cairn/audit", AdminGrpc.getAuditTailMethod());
+        BY_PATH.put("/v3/cairn/members/declare", AdminGrpc.getMembersDeclareMethod());
+        BY_PATH.put("/v3/cairn/members/compare", AdminGrpc.getMembersCompareMethod());
         BY_PATH.put("/v3/cairn/identity", AdminGrpc.getIdentityMethod());
         BY_PATH.put("/v3/cairn/overview", AdminGrpc.getOverviewMethod());
         BY_PATH.put("/v3/cairn/diagnose", AdminGrpc.getDiagnoseMethod());

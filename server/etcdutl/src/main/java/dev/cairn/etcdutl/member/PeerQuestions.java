@@ -1,0 +1,70 @@
+package dev.cairn.etcdutl.member;
+
+import dev.cairn.cluster.peer.PeerRepairs;
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
+import dev.cairn.etcdutl.print.NoticeText;
+import dev.cairn.member.repair.Presence;
+import dev.cairn.member.repair.PresenceRound;
+import dev.cairn.peers.PeerClient;
+import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.tls.PeerTls;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Asks members for their {@link Presence} at their peer URLs, as a server would. Confined to the main thread. */
+public final class PeerQuestions implements PresenceRound.Transport, AutoCloseable {
+    private final EventLoops loops;
+    private final PeerClient client;
+    private final PeerRepairs peers;
+
+    /** @param config has the certificates */
+    PeerQuestions(ServerConfig config) throws IOException {
+        PeerTls tls = PeerTls.of(config);
+        loops = EventLoops.open();
+        client = new PeerClient(new PeerNetwork(
+                loops.group(),
+                loops.tcpClient(),
+                loops.unixClient(),
+                loops.lookups(),
+                tls::nettyContext,
+                PeerRoutes.DIRECT,
+                loops.names(),
+                loops.dials()));
+        peers = new PeerRepairs(client);
+    }
+
+    /** Uses the certificates in the server's {@code ETCD_PEER_} variables, if there are any. */
+    public static PeerQuestions ofVariables() throws IOException {
+        Outcome outcome = CommandLine.read(List.of(), System.getenv());
+        if (outcome instanceof Outcome.Start start) {
+            return new PeerQuestions(start.config());
+        }
+        throw new IOException(NoticeText.reason((Outcome.Exit) outcome));
+    }
+
+    @Override
+    public void presenceAt(String url, Consumer<@Nullable Presence> reply) {
+        peers.presenceAt(url, reply);
+    }
+
+    /** Blocks for a limited time. Empty unless the member with this URL answers. */
+    public Optional<Presence> ask(String url) {
+        CompletableFuture<Optional<Presence>> answer = new CompletableFuture<>();
+        presenceAt(url, presence -> answer.complete(Optional.ofNullable(presence)));
+        return answer.join().filter(presence -> presence.peerUrls().contains(url));
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        loops.close();
+    }
+}
