@@ -199,6 +199,8 @@ restore.source is a path, which requires a volume in extraVolumes and extraVolum
 {{- range .Values.extraEnvVars }}
 {{- if or (hasKey $settings .name) (has .name (list "POD_NAME" "ETCD_INITIAL_CLUSTER" "ETCD_INITIAL_CLUSTER_STATE")) }}
 extraEnvVars has {{ .name }}, which the chart sets from its values
+{{- else if and (eq .name "ETCD_FORCE_NEW_CLUSTER") (gt (int $.Values.replicaCount) 1) }}
+extraEnvVars has ETCD_FORCE_NEW_CLUSTER, with which each member would become a cluster of its own; see "Lost volume or quorum" in the README
 {{- else if eq .name "ETCD_CONFIG_FILE" }}
 extraEnvVars has ETCD_CONFIG_FILE, with which the server would ignore the chart's settings
 {{- else if regexMatch "^(ALLOW_NONE_AUTHENTICATION|ETCD_(ROOT_PASSWORD|CFG_|DISASTER_|START_FROM_|INIT_SNAPSHOT|DISABLE_).*)$" .name }}

@@ -9,7 +9,7 @@
 
 seed=${TEST_SEED:-$SRANDOM}
 RANDOM=$seed
-SIZES=(1 3 3 5)
+SIZES=(1 3 3 5 5)
 
 # The size and the log level of the last correct command, its revision, and the size that the present step asks for.
 size=3 level=info revision=1 target=3
@@ -158,7 +158,7 @@ run_steps() {
         target=$size
         while ((target == size)); do target=${SIZES[RANDOM % ${#SIZES[@]}]}; done
         say "$step, from $size to $target"
-        local disturbance=("$((RANDOM % 15))" "$((RANDOM % size))" "$((RANDOM % 2))")
+        local disturbance=("$((RANDOM % 15))" "$((RANDOM % size))" "$((RANDOM % 3))")
         disturb "${disturbance[@]}" &
         disturber=$!
         "step_${step//-/_}"

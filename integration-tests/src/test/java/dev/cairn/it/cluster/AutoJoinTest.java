@@ -6,9 +6,9 @@ import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.crash.DataFiles;
-import dev.cairn.it.kit.Command;
 import dev.cairn.it.kit.PeerTlsMode;
 import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.TcpRelay;
@@ -184,7 +184,7 @@ class AutoJoinTest {
             member.kill();
             second.kill();
 
-            // The second member has agreed, but the first has not, so it is free to begin alone.
+            // The first member has not agreed, so it is free to begin alone.
             String alone = "--initial-cluster=m0=" + member.peerUrl();
             member.withFlags(cluster.flags(0, "new", FLAG, flags[1], alone, "--initial-cluster-token=other"))
                     .start();

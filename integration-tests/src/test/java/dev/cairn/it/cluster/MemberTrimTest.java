@@ -11,6 +11,9 @@ import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.cairnpb.AdminGrpc;
+import dev.cairn.proto.cairnpb.MemberUrls;
+import dev.cairn.proto.cairnpb.MembersComparison;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
@@ -96,6 +99,15 @@ class MemberTrimTest {
             assertRefused(trim("--keep=m0=http://127.0.0.1:1", patient), "the peer URL of none of the members");
             assertRefused(trim(keep(cluster, 2) + ",m2=http://127.0.0.1:1", patient), "but another peer URL");
             assertRefused(trim(keep(cluster, 2) + ",m9=http://127.0.0.1:1", at), "m9 is to stay, but is not a member");
+
+            assertThat(declared(cluster, 3)).isEqualTo(MembersComparison.Declared.OTHER);
+            assertThat(declared(cluster, 3, "http://127.0.0.1:1")).isEqualTo(MembersComparison.Declared.SAME);
+            try (ServerProcess other = ServerProcess.prepare(real(), Files.createDirectory(directory.resolve("other")))
+                    .reserve()) {
+                other.start();
+                String both = endpoints(cluster, 0) + "," + other.clientUrl() + " --wait=0s";
+                assertRefused(trim(keep(cluster, 3), both), "but another endpoint serves");
+            }
 
             // The user is ignored while authentication is off.
             String root = at + " --user=root --password-file=" + Files.writeString(directory.resolve("pw"), "secret");
@@ -187,6 +199,17 @@ class MemberTrimTest {
             assertThat(Command.etcdutl(("quota list " + root).split(" ")).exit())
                     .isZero();
         }
+    }
+
+    /** Compares the declared list with the first members and these further URLs. */
+    private static MembersComparison.Declared declared(ProcessCluster cluster, int count, String... more) {
+        MemberUrls.Builder urls = MemberUrls.newBuilder().addAllPeerURLs(List.of(more));
+        IntStream.range(0, count)
+                .forEach(i -> urls.addPeerURLs(cluster.member(i).peerUrl()));
+        return cluster.client(0)
+                .stub(AdminGrpc::newBlockingStub)
+                .membersCompare(urls.build())
+                .getDeclared();
     }
 
     private static String keep(ProcessCluster cluster, int count) {

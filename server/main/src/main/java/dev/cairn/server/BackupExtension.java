@@ -1,5 +1,6 @@
 package dev.cairn.server;
 
+import dev.cairn.backup.destination.BackupWitness;
 import dev.cairn.backup.destination.ListingLimits;
 import dev.cairn.backup.schedule.BackupHost;
 import dev.cairn.backup.schedule.FreeSpace;
@@ -13,9 +14,12 @@ import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.SharedStore;
+import dev.cairn.storage.directory.BackupLink;
 import java.time.Clock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /** Connects scheduled backups with a member. Created and stopped by one thread. */
 final class BackupExtension implements Extension {
@@ -30,6 +34,13 @@ final class BackupExtension implements Extension {
         boolean upgraded = resources.files.hadStore && directories.bootstrapId() == 0 && store.currentRevision() > 1;
         long quota = config.quotaBackendBytes() < 0 ? BackendQuota.DEFAULT_BYTES : config.quotaBackendBytes();
         timelines = Objects.requireNonNull(resources.files.timelines);
+        List<BackupLink> links = new ArrayList<>();
+        Optional.ofNullable(ScheduledBackups.openLink(
+                        state.walDirectory(), state.identity().clusterId(), upgraded))
+                .ifPresent(links::add);
+        if (config.autoJoin()) {
+            links.addAll(BackupWitness.linksOf(config));
+        }
         BackupHost host = new BackupHost(
                 state.identity(),
                 store,
@@ -39,7 +50,7 @@ final class BackupExtension implements Extension {
                 timelines,
                 directories::bootstrapId,
                 directories.directory(),
-                ScheduledBackups.openLink(state.walDirectory(), state.identity().clusterId(), upgraded),
+                links,
                 FreeSpace.reservingFor(
                         List.of(config.memberDir(), state.walDirectory()),
                         () -> Math.max(0, quota - store.fileBytesWithoutOverhead())),

@@ -7,12 +7,10 @@ import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerPort;
 import dev.cairn.cluster.peer.PeerRepairs;
 import dev.cairn.config.BackupSettings;
-import dev.cairn.config.ConfigException;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.member.api.StartException;
-import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.BootstrapPlan;
 import dev.cairn.member.repair.Obstacle;
 import dev.cairn.member.repair.Refusal;
@@ -32,14 +30,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -165,24 +160,13 @@ public final class Supervision implements Supervisor.Host {
                 .orElse(completedFuture(Optional.empty()));
     }
 
-    /** The cluster may have begun with the first members of the list, and have grown since. */
     private Optional<Refusal> consult(BackupSettings backups, BootstrapPlan plan) {
-        List<Long> memberIds = new ArrayList<>();
-        Set<Long> clusterIds = new HashSet<>();
         try {
-            for (String name : config.initialClusterMembers().keySet()) {
-                plan.members().stream()
-                        .filter(member -> member.name().equals(name))
-                        .forEach(member -> memberIds.add(member.id()));
-                clusterIds.add(MemberIdentity.clusterId(memberIds));
-            }
-            return new BackupWitness(clusterIds, Set.copyOf(memberIds))
+            return new BackupWitness(plan.clusterId(), BackupWitness.linksOf(config))
                     .find(backups)
                     .map(Obstacle.HAS_BACKUPS::with);
         } catch (IOException e) {
             return Optional.of(Obstacle.BACKUPS_ARE_SILENT.with(GoErrors.text(e)));
-        } catch (ConfigException e) {
-            throw new IllegalStateException("the plan was made from this list", e);
         }
     }
 

@@ -53,6 +53,7 @@ final class AuditedActions {
             "Search",
             "History",
             "QuotaList",
+            "MembersCompare",
             "AuditTail",
             "Identity",
             "Overview",

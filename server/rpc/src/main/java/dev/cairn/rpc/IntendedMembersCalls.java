@@ -21,7 +21,7 @@ public record IntendedMembersCalls(Cluster cluster, ReadGate reads, Proposer pro
         if (!isValid(request, call)) {
             return;
         }
-        IntendedMembers list = new IntendedMembers(request.getPeerUrlsList());
+        IntendedMembers list = new IntendedMembers(request.getPeerURLsList());
         reads.await(Calls.continuing(call, index -> {
             Cluster.View view = cluster.view();
             if (view.voters().stream().noneMatch(voter -> list.names(voter.peerUrls()))) {
@@ -37,7 +37,7 @@ public record IntendedMembersCalls(Cluster cluster, ReadGate reads, Proposer pro
         if (!isValid(request, call)) {
             return;
         }
-        IntendedMembers list = new IntendedMembers(request.getPeerUrlsList());
+        IntendedMembers list = new IntendedMembers(request.getPeerURLsList());
         reads.await(Calls.answering(call, index -> {
             Cluster.View view = cluster.view();
             Declared declared = list.equals(view.intended()) ? Declared.SAME : Declared.OTHER;
@@ -49,9 +49,9 @@ public record IntendedMembersCalls(Cluster cluster, ReadGate reads, Proposer pro
     }
 
     private static boolean isValid(MemberUrls request, StreamObserver<?> call) {
-        boolean valid = request.getPeerUrlsCount() <= URLS_MAX
+        boolean valid = request.getPeerURLsCount() <= URLS_MAX
                 && request.getSerializedSize() <= REQUEST_BYTES_MAX
-                && Reconfiguration.isUsable(request.getPeerUrlsList());
+                && Reconfiguration.isUsable(request.getPeerURLsList());
         if (!valid) {
             Calls.refuse(
                     call,

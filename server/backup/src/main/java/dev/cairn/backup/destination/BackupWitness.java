@@ -3,24 +3,39 @@ package dev.cairn.backup.destination;
 import dev.cairn.backup.archive.BackupDirectory;
 import dev.cairn.backup.remote.BackupBucket;
 import dev.cairn.config.BackupSettings;
+import dev.cairn.config.ConfigException;
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.config.UploadSettings;
+import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Finds the backups of a cluster where a member would write its own: in its bucket if it has one, and otherwise in its
  * directory. Other clusters may share that place. It uses only names, because a member may not read objects. Immutable.
  *
- * @param clusterIds the IDs that the cluster may have, or may have had before a restore
- * @param memberIds the IDs of its members, which the names of the segments have. They identify a cluster that has begun
- *     with other members.
+ * @param clusterId the ID of the planned cluster, which finds the backups that lack the links
+ * @param links the result of {@link #linksOf}
  */
-public record BackupWitness(Set<Long> clusterIds, Set<Long> memberIds) {
+public record BackupWitness(long clusterId, List<BackupLink> links) {
+    /** The links that a member writes beside its backups, so that it and its peers recognize those without any data. */
+    public static List<BackupLink> linksOf(ServerConfig config) {
+        try {
+            return config.initialClusterMembers().values().stream()
+                    .map(urls -> MemberIdentity.memberId(EtcdUrl.texts(urls), config.initialClusterToken()))
+                    .map(BackupLink::listed)
+                    .toList();
+        } catch (ConfigException e) {
+            // A member with data starts whatever its list is. One without data has refused such a list by now.
+            return List.of();
+        }
+    }
+
     /**
      * Returns the place if it has a full backup of the cluster. Blocks.
      *
@@ -47,12 +62,8 @@ public record BackupWitness(Set<Long> clusterIds, Set<Long> memberIds) {
     }
 
     private boolean isOfCluster(String name, Inventory inventory) {
-        List<String> ids = clusterIds.stream().map(BackupDirectory::hex).toList();
-        boolean hasId = Stream.concat(
-                        Stream.of(name), inventory.links().stream().map(BackupLink::directory))
-                .anyMatch(directory -> ids.stream().anyMatch(directory::startsWith));
-        boolean hasWriter =
-                inventory.files().segments().stream().anyMatch(segment -> memberIds.contains(segment.member()));
-        return (hasId || hasWriter) && !inventory.files().fulls().isEmpty();
+        boolean matches =
+                name.startsWith(BackupLink.directoryOf(clusterId)) || !Collections.disjoint(inventory.links(), links);
+        return matches && !inventory.files().fulls().isEmpty();
     }
 }

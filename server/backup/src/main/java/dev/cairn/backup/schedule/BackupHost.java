@@ -13,18 +13,18 @@ import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.storage.directory.BackupLink;
 import java.time.Clock;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a member that scheduled backups use. All of them are thread-safe.
  *
  * @param bootstrapId returns the bootstrap ID of the cluster; 0 for none
  * @param directoryId the ID of the data directory
- * @param link the result of {@link ScheduledBackups#openLink}
+ * @param links the result of {@link ScheduledBackups#openLink}, and those for a {@code BackupWitness}
  * @param newThread returns a pool of one thread with this name
  */
 public record BackupHost(
@@ -36,7 +36,7 @@ public record BackupHost(
         Timelines timelines,
         LongSupplier bootstrapId,
         long directoryId,
-        @Nullable BackupLink link,
+        List<BackupLink> links,
         FreeSpace freeSpace,
         ListingLimits limits,
         Function<String, ExecutorService> newThread,

@@ -5,12 +5,12 @@ import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the directory for a member's backups, which is normally named after the bootstrap ID. A cluster with etcd
@@ -39,18 +39,11 @@ final class DirectoryChoice implements Supplier<BackupDirectory> {
     /**
      * @param bootstrapId returns the bootstrap ID of the cluster; 0 for none
      * @param fallbackId the ID that names the directory if there is no bootstrap ID
-     * @param link the link that is stored in the member's data directory; null if there is none
+     * @param known the links that are known from the start
      */
     DirectoryChoice(
-            Path top,
-            long cluster,
-            LongSupplier bootstrapId,
-            long fallbackId,
-            @Nullable BackupLink link,
-            long nowNanos) {
-        if (link != null) {
-            links.add(link);
-        }
+            Path top, long cluster, LongSupplier bootstrapId, long fallbackId, List<BackupLink> known, long nowNanos) {
+        links.addAll(known);
         this.top = top;
         this.cluster = cluster;
         this.bootstrapId = bootstrapId;

@@ -89,7 +89,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 host.identity().clusterId(),
                 host.bootstrapId(),
                 host.directoryId(),
-                host.link(),
+                host.links(),
                 nextNanos);
         role = new WriterRole(host, () -> status(ReportRequest.getDefaultInstance()));
         UploadSettings upload = settings.upload();

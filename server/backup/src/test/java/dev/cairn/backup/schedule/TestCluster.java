@@ -185,7 +185,7 @@ final class TestCluster {
                 timelines,
                 () -> bootstrapId,
                 directoryIds + id,
-                link,
+                link == null ? List.of() : List.of(link),
                 ignored -> volumeBytes - (volumeBytes == Long.MAX_VALUE ? 0 : bytesIn(path)),
                 limits,
                 name -> new Direct(),
@@ -213,7 +213,7 @@ final class TestCluster {
                 timelines,
                 () -> BackupFixture.BOOTSTRAP_ID,
                 member,
-                null,
+                List.of(),
                 directory -> Long.MAX_VALUE,
                 ListingLimits.DEFAULT,
                 name -> {

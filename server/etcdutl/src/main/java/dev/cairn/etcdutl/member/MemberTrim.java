@@ -61,7 +61,7 @@ public final class MemberTrim {
         this.retries = new Retries(endpoints, waiting);
         this.out = out;
         this.err = err;
-        intended = MemberUrls.newBuilder().addAllPeerUrls(kept.peerUrls()).build();
+        intended = MemberUrls.newBuilder().addAllPeerURLs(kept.peerUrls()).build();
     }
 
     /** @param ifRunning whether it is a success that no cluster serves */
@@ -71,18 +71,47 @@ public final class MemberTrim {
             out.println("Nothing to remove: the name of no endpoint exists.");
             return;
         }
-        boolean done = false;
-        while (!done) {
-            done = retries.repeat(() -> step(ifRunning && !hasDeclared));
+        try {
+            boolean done = false;
+            while (!done) {
+                done = retries.repeat(() -> step(ifRunning && !hasDeclared));
+            }
+        } catch (IOException e) {
+            if (hasDeclared) {
+                readmitSurplus();
+            }
+            throw e;
         }
+    }
+
+    /** The members that a failed command leaves behind still vote, so they must stay entitled to a repair. */
+    private void readmitSurplus() throws IOException {
+        for (String endpoint : endpointsToTry()) {
+            try {
+                if (compare(endpoint).getDeclared() == MembersComparison.Declared.SAME) {
+                    MemberUrls.Builder all = intended.toBuilder();
+                    kept.surplus(list(endpoint).getMembersList())
+                            .forEach(member -> all.addAllPeerURLs(member.getPeerURLsList()));
+                    endpoints.call(endpoint, AdminGrpc::newBlockingStub, admin -> admin.membersDeclare(all.build()));
+                }
+                return;
+            } catch (StatusRuntimeException e) {
+                continue;
+            }
+        }
+        err.println("Warning: the list stays declared, so only its members are repaired. Run the command again.");
+    }
+
+    private List<String> endpointsToTry() {
+        return Stream.concat(staying.stream(), endpoints.all().stream())
+                .distinct()
+                .toList();
     }
 
     /** Returns whether nothing is left to do. */
     private boolean step(boolean mayBeIdle) throws IOException, InterruptedException {
         List<String> failures = new ArrayList<>();
-        for (String endpoint : Stream.concat(staying.stream(), endpoints.all().stream())
-                .distinct()
-                .toList()) {
+        for (String endpoint : endpointsToTry()) {
             MemberListResponse cluster;
             try {
                 cluster = MembershipSteps.ofMember(list(endpoint));
@@ -123,6 +152,7 @@ public final class MemberTrim {
     /** Declares the list through any member that knows the call. */
     private void declare(MemberListResponse cluster) throws IOException {
         kept.requirePlausible(cluster.getMembersList());
+        requireOneCluster(cluster.getHeader().getClusterId());
         Collection<String> urls = findServing(cluster).values();
         if (urls.isEmpty()) {
             throw Retries.notYet("no member serves");
@@ -140,6 +170,22 @@ public final class MemberTrim {
         }
         err.println("Warning: the members run etcd or an earlier Cairn, and keep no list of intended members.");
         hasDeclared = true;
+    }
+
+    /** A name that is out of date may lead to another cluster for a while. */
+    private void requireOneCluster(long clusterId) throws IOException {
+        for (String endpoint : endpoints.all()) {
+            long found;
+            try {
+                found = list(endpoint).getHeader().getClusterId();
+            } catch (StatusRuntimeException e) {
+                continue;
+            }
+            if (found != clusterId) {
+                throw Retries.notYet(endpoint + " serves cluster " + Long.toHexString(found)
+                        + ", but another endpoint serves " + Long.toHexString(clusterId));
+            }
+        }
     }
 
     private MembersComparison compare(String endpoint) throws IOException {

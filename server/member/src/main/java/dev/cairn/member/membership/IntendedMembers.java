@@ -86,12 +86,12 @@ public record IntendedMembers(List<String> peerUrls) {
     }
 
     private ByteString encode() {
-        return MemberUrls.newBuilder().addAllPeerUrls(peerUrls).build().toByteString();
+        return MemberUrls.newBuilder().addAllPeerURLs(peerUrls).build().toByteString();
     }
 
     private static IntendedMembers decode(ByteString bytes) {
         try {
-            return new IntendedMembers(MemberUrls.parseFrom(bytes).getPeerUrlsList());
+            return new IntendedMembers(MemberUrls.parseFrom(bytes).getPeerURLsList());
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("invalid list of intended members", e);
         }

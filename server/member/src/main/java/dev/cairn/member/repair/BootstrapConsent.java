@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * member consents when it has seen all of them empty at once, and its backups do not have the cluster.
  *
  * <p>The consent binds: the list is on record before any peer learns of it ({@link BootstrapPlan#after}). So is the
- * list of a member that has seen a peer with data. A list that some member has never answered to binds nobody, and can
- * be corrected. Confined to the thread of the {@link Supervisor}.
+ * list of a member that has seen a peer with data. A list that some member has never answered to can be corrected:
+ * its members are still asked, but their silence is no obstacle. Confined to the thread of the {@link Supervisor}.
  */
 final class BootstrapConsent {
     /** A listing of years of backups takes many requests. */
@@ -36,11 +36,13 @@ final class BootstrapConsent {
             BootstrapPlan plan,
             RepairJournal journal,
             Supplier<CompletableFuture<Optional<Refusal>>> backups,
-            long nowNanos) {
+            long nowNanos)
+            throws IOException {
         this.plan = plan;
         this.journal = journal;
         this.backups = backups;
         listingNanos = nowNanos;
+        recordList(false);
     }
 
     /** What the member tells its peers. */
@@ -52,12 +54,12 @@ final class BootstrapConsent {
     Outcome review(Outcome outcome, long nowNanos) throws IOException {
         Obstacle obstacle = outcome.refusal().obstacle();
         if (outcome.peerRuns() || obstacle == Obstacle.PEER_HAS_DATA) {
-            recordList();
+            recordList(true);
         } else if (!given && (outcome.verdict() == Verdict.BOOTSTRAP || obstacle == Obstacle.PEER_IS_UNDECIDED)) {
             if (!hasNoBackups(nowNanos)) {
                 return new Outcome(Verdict.WAIT, RepairRecord.NONE.identity(), List.of(), objection, false);
             }
-            recordList();
+            recordList(true);
             given = true;
             return outcome;
         }
@@ -80,10 +82,10 @@ final class BootstrapConsent {
         return found.isEmpty();
     }
 
-    private void recordList() throws IOException {
+    private void recordList(boolean binds) throws IOException {
         RepairRecord before = journal.record();
-        RepairRecord after =
-                new RepairRecord(before.step(), before.reason(), before.identity(), plan.union(before.members()));
+        RepairRecord after = new RepairRecord(
+                before.step(), before.reason(), before.identity(), plan.union(before.members(), binds));
         if (!after.equals(before)) {
             journal.save(after);
         }

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  * from the same flags. Immutable.
  *
  * @param members the members of {@code --initial-cluster}, including {@code self}
- * @param formerPeers members of earlier lists that must be empty too
+ * @param formerPeers members of earlier lists, which must have no data. Those that are no learners must also answer,
+ *     because they may have the cluster.
  * @param allowed false with {@code --initial-cluster-state=existing}
  */
 public record BootstrapPlan(Member self, List<Member> members, List<Member> formerPeers, boolean allowed) {
@@ -57,21 +58,29 @@ public record BootstrapPlan(Member self, List<Member> members, List<Member> form
         return new BootstrapPlan(self, members, formerPeers, bootstraps);
     }
 
-    /** The listed members, and those of these others that are not listed. */
-    List<Member> union(List<Member> others) {
-        Stream<Member> unlisted = others.stream()
-                .filter(other -> members.stream().noneMatch(listed -> listed.hasAnyOf(other.peerUrls())));
-        return Stream.concat(members.stream(), unlisted).toList();
+    /**
+     * The members to keep on record: these earlier ones and the listed ones. Those that this member is not bound to are
+     * recorded as learners.
+     *
+     * @param binds whether the member binds itself to the listed ones now; see {@link BootstrapConsent}
+     */
+    List<Member> union(List<Member> earlier, boolean binds) {
+        Stream<Member> listed = members.stream().map(member -> {
+            boolean isBound =
+                    binds || earlier.stream().anyMatch(other -> !other.learner() && other.hasAnyOf(member.peerUrls()));
+            return new Member(member.id(), member.peerUrls(), !isBound, member.name(), List.of());
+        });
+        return Stream.concat(listed, unlisted(earlier).stream()).toList();
     }
 
-    /**
-     * Returns this plan for a member whose earlier processes have given these members their consent. They may
-     * have bootstrapped a cluster on that answer. If the present list is a majority of all, one of its members would
-     * know. Otherwise they must answer themselves.
-     */
+    /** Returns this plan for a member whose earlier processes have recorded these members. */
     public BootstrapPlan after(List<Member> earlier) {
-        List<Member> all = union(earlier);
-        boolean isMajority = members.size() > all.size() / 2;
-        return isMajority ? this : new BootstrapPlan(self, members, all.subList(members.size(), all.size()), allowed);
+        return new BootstrapPlan(self, members, unlisted(earlier), allowed);
+    }
+
+    private List<Member> unlisted(List<Member> others) {
+        return others.stream()
+                .filter(other -> members.stream().noneMatch(listed -> listed.hasAnyOf(other.peerUrls())))
+                .toList();
     }
 }

@@ -119,6 +119,9 @@ final class PresenceRules {
     private @Nullable Refusal refusalToBootstrapWith(Member peer) {
         String label = peer.name() + " (" + String.join(",", peer.peerUrls()) + ")";
         Presence answer = answerOf(peer);
+        if (answer == null && peer.learner()) {
+            return null;
+        }
         if (answer == null) {
             return peer.peerUrls().stream()
                     .map(answers::get)

@@ -331,7 +331,7 @@ public final class Supervisor implements Duty {
         return run != null ? run.transport() : Objects.requireNonNull(pause).transport();
     }
 
-    private void startPresenceRounds(long nowNanos) throws StartException {
+    private void startPresenceRounds(long nowNanos) throws IOException, StartException {
         BootstrapPlan listed = BootstrapPlan.of(config);
         if (!isEmptyAndSeeking()) {
             rounds.start(() -> roundOf(listed.allowing(false), null), nowNanos);

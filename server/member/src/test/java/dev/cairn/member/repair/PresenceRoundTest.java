@@ -87,7 +87,7 @@ class PresenceRoundTest {
     }
 
     @Test
-    void shouldAskThePeersOfAnEarlierListUnlessTheNewOneIsTheirMajority() throws Exception {
+    void shouldAskThePeersOfAnEarlierList() throws Exception {
         BootstrapPlan shrunk = plan(1, 1).after(plan(1, 3).members());
         answer(2, Presence.empty(plan(2, 3), true));
         assertWaits(shrunk, Obstacle.FORMER_PEER_IS_SILENT);
@@ -96,7 +96,28 @@ class PresenceRoundTest {
 
         answer(3, Presence.empty(plan(3, 3), true));
         assertThat(outcomeOf(shrunk).members()).containsExactly(shrunk.self());
-        assertThat(outcomeOf(plan(1, 3).after(plan(1, 5).members())).verdict()).isEqualTo(Verdict.BOOTSTRAP);
+        assertWaits(plan(1, 3).after(plan(1, 5).members()), Obstacle.FORMER_PEER_IS_SILENT);
+    }
+
+    @Test
+    void shouldOverlookOnlyTheSilenceOfPeersThatItIsNotBoundTo() throws Exception {
+        List<Member> recorded = plan(1, 3).union(List.of(), /* binds= */ false);
+        assertThat(outcomeOf(plan(1, 1).after(recorded)).verdict()).isEqualTo(Verdict.BOOTSTRAP);
+
+        List<Member> stillBound = plan(1, 3).union(plan(1, 3).union(recorded, /* binds= */ true), /* binds= */ false);
+        assertWaits(plan(1, 1).after(stillBound), Obstacle.FORMER_PEER_IS_SILENT);
+
+        runs(3, FakeCluster.ID, List.of(member(3)), "", true);
+        assertThat(outcomeOf(plan(1, 1).after(recorded)).verdict()).isEqualTo(Verdict.ASK);
+    }
+
+    @Test
+    void shouldNotBootstrapOnTheAnswerOfAnUndecidedPeer() throws Exception {
+        answer(2, Presence.empty(plan(2, 3), false));
+        assertWaits(plan(1, 3), Obstacle.PEER_IS_SILENT);
+
+        answer(3, Presence.empty(plan(3, 3), true));
+        assertWaits(plan(1, 3), Obstacle.PEER_IS_UNDECIDED);
     }
 
     @Test

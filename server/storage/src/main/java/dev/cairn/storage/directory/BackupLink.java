@@ -21,10 +21,11 @@ import org.jspecify.annotations.Nullable;
  * continues-DIRECTORY
  * restored-DIRECTORY-MILLIS-REVISION
  * forced-DIRECTORY-MILLIS-REVISION
+ * listed-ID
  * </pre>
  *
- * @param time when the new cluster was made; {@link Instant#MIN} for {@link Kind#CONTINUES}
- * @param revision that of the new cluster at that time; 0 for {@link Kind#CONTINUES}
+ * @param time when the new cluster was made; {@link Instant#MIN} unless the link {@link #isToPredecessor}
+ * @param revision that of the new cluster at that time; 0 unless the link {@link #isToPredecessor}
  */
 public record BackupLink(Kind kind, String directory, Instant time, long revision) {
     /** How a bootstrap relates to the cluster of the other directory. */
@@ -34,7 +35,12 @@ public record BackupLink(Kind kind, String directory, Instant time, long revisio
         /** It was made from that cluster's data, and may be a clone. */
         RESTORED,
         /** Like {@link #RESTORED}. Earlier releases wrote it after {@code --force-new-cluster}. */
-        FORCED
+        FORCED,
+        /**
+         * It runs at the peer URLs and with the token from which this member ID follows, which stands in place of a
+         * directory. Its own IDs may be others, after it has grown, or has been repaired or restored.
+         */
+        LISTED
     }
 
     /** Lies beside the log of a member, so whatever replaces the log removes it. It contains the name of one link. */
@@ -42,8 +48,8 @@ public record BackupLink(Kind kind, String directory, Instant time, long revisio
 
     private static final int FILE_BYTES_MAX = 128;
     private static final String DIRECTORY = "([0-9a-f]{16}(?:-[0-9a-f]{16})?)";
-    private static final Pattern NAME =
-            Pattern.compile("continues-" + DIRECTORY + "|(restored|forced)-" + DIRECTORY + "-(\\d{1,15})-(\\d{1,18})");
+    private static final Pattern NAME = Pattern.compile("continues-" + DIRECTORY + "|(restored|forced)-" + DIRECTORY
+            + "-(\\d{1,15})-(\\d{1,18})|listed-([0-9a-f]{16})");
 
     /** The name of the directory with the backups of a bootstrap. */
     public static String directoryOf(long cluster, long bootstrapId) {
@@ -59,11 +65,19 @@ public record BackupLink(Kind kind, String directory, Instant time, long revisio
         return new BackupLink(Kind.CONTINUES, directory, Instant.MIN, 0);
     }
 
+    /** @param initialId the ID that a member of {@code --initial-cluster} would have in a new cluster */
+    public static BackupLink listed(long initialId) {
+        return new BackupLink(Kind.LISTED, directoryOf(initialId), Instant.MIN, 0);
+    }
+
     /** Returns null for any other name. */
     public static @Nullable BackupLink parse(String name) {
         Matcher parts = NAME.matcher(name);
         if (!parts.matches()) {
             return null;
+        }
+        if (parts.group(6) != null) {
+            return listed(Long.parseUnsignedLong(parts.group(6), 16));
         }
         return parts.group(1) != null
                 ? continues(parts.group(1))
@@ -76,7 +90,7 @@ public record BackupLink(Kind kind, String directory, Instant time, long revisio
 
     /** Whether the other directory is that of an earlier cluster. */
     public boolean isToPredecessor() {
-        return kind != Kind.CONTINUES;
+        return kind == Kind.RESTORED || kind == Kind.FORCED;
     }
 
     public String name() {
