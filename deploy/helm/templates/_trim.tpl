@@ -40,9 +40,13 @@ spec:
         - --password-file=/etc/etcd/root/password
         {{- end }}
       env:
-        {{- /* Automatic TLS writes its certificate there. */}}
+        {{- /* The peer certificates are read as a server would. Automatic TLS writes one into the directory. */}}
         - name: ETCD_DATA_DIR
           value: /tmp/data
+        {{- range list "ETCD_LISTEN_PEER_URLS" "ETCD_INITIAL_ADVERTISE_PEER_URLS" }}
+        - name: {{ . }}
+          value: {{ include "etcd.scheme" $root.Values.auth.peer }}://localhost:{{ $root.Values.containerPorts.peer }}
+        {{- end }}
         {{- with print (include "etcd.clientTls" $root) (include "etcd.peerTls" $root) }}
         {{- include "etcd.env" . | trim | nindent 8 }}
         {{- end }}

@@ -63,7 +63,8 @@ test_mistakes() {
     follow Uninstall.1 Uninstall.2
 
     say 'only one of three members fits'
-    "${install[@]}" --set podAntiAffinityPreset=hard >/dev/null
+    "${install[@]}" --set podAntiAffinityPreset=hard,auth.peer.secureTransport=true,auth.peer.useAutoTLS=true \
+        >/dev/null
     within 120 has_waiting_member
     change --set replicaCount=1 --wait
     within 120 has_voters 1

@@ -19,7 +19,7 @@ size=0 restore_values=()
 deploy() {
     helm "$1" life deploy/helm --values /test/life/values.yaml --set "replicaCount=$size" \
         --set-literal "auth.rbac.rootPassword=$ROOT_PASSWORD" --set-literal "backup.url=$BACKUPS" \
-        "${restore_values[@]}" --wait --timeout 10m >>"$RECORDS/helm.log"
+        "${restore_values[@]}" --wait --timeout 10m "${@:2}" >>"$RECORDS/helm.log"
 }
 
 uninstall() {
@@ -91,8 +91,15 @@ step_restore() {
     for member in $(members); do kubectl delete persistentvolumeclaim "data-life-etcd-$member"; done
     # The runbook demands this pause, so that the last holder of a lock learns of its loss.
     sleep "$SESSION_TTL"
+    restore_values=()
+    deploy install --wait=hookOnly
+    within 200 awaits_restore
     restore_values=(--set-literal "restore.source=$BACKUPS" --set-literal "restore.toTime=$time")
-    deploy install
+    deploy upgrade
+}
+
+awaits_restore() {
+    [[ $(kubectl logs life-etcd-0) == *'has backups of this cluster'* ]]
 }
 
 step_reinstall() {

@@ -12,20 +12,22 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells whether no cluster serves at the endpoints. Each endpoint must show that. Silence, a failing name server and a
  * refused certificate show nothing, because a healthy cluster may be behind them. Nor do closed client ports alone,
- * because the members may listen at others. Stateless; blocks.
+ * because the members may listen at others. Confined to the main thread; blocks.
  */
-final class IdleEndpoints {
+final class IdleEndpoints implements AutoCloseable {
     /** A restart closes a port, and an election leaves a member without a leader, for a few seconds. */
     private static final Duration CONFIRMATION = Duration.ofSeconds(10);
 
     private static final Duration CONNECT_LIMIT = Duration.ofSeconds(3);
     private static final Duration POLL = Duration.ofSeconds(1);
 
-    private IdleEndpoints() {}
+    /** Null until a peer port is found open, because it needs the certificates of a member. */
+    private @Nullable PeerQuestions peers;
 
     /** Whether the name of each endpoint is known not to exist. */
     static boolean haveNoNames(ClusterEndpoints endpoints) throws ConfigException {
@@ -43,7 +45,7 @@ final class IdleEndpoints {
     }
 
     /** Returns why a cluster may serve; empty if everything stays idle for {@link #CONFIRMATION}. */
-    static Optional<String> doubt(ClusterEndpoints endpoints, KeptMembers kept) throws InterruptedException {
+    Optional<String> doubt(ClusterEndpoints endpoints, KeptMembers kept) throws InterruptedException {
         long startNanos = System.nanoTime();
         while (true) {
             Optional<String> doubt = doubtNow(endpoints, kept);
@@ -58,7 +60,7 @@ final class IdleEndpoints {
      * A member without a quorum lists no members if it has just started, or if that needs a login. Its diagnosis still
      * has their IDs, and shows that there is something to remove if they are more than are to stay.
      */
-    private static Optional<String> doubtNow(ClusterEndpoints endpoints, KeptMembers kept) {
+    private Optional<String> doubtNow(ClusterEndpoints endpoints, KeptMembers kept) {
         boolean hasAnswer = false;
         for (String endpoint : endpoints.all()) {
             try {
@@ -76,25 +78,38 @@ final class IdleEndpoints {
         return hasAnswer ? Optional.empty() : doubtAtPeerUrls(kept);
     }
 
-    private static Optional<String> doubtAtPeerUrls(KeptMembers kept) {
+    private Optional<String> doubtAtPeerUrls(KeptMembers kept) {
         List<String> open = kept.urls().values().stream()
                 .flatMap(List::stream)
                 .filter(url -> !isClosed(url))
                 .map(EtcdUrl::text)
                 .toList();
-        if (open.isEmpty()) {
+        try {
+            for (String url : open) {
+                // A member that waits for its peers listens only at its peer URLs.
+                if (peers().ask(url)
+                        .filter(peer -> peer.kind() != Presence.Kind.RUNS)
+                        .isEmpty()) {
+                    return Optional.of("a member may run at " + url + ", so the endpoints may be wrong");
+                }
+            }
             return Optional.empty();
-        }
-        try (PeerQuestions peers = PeerQuestions.ofVariables()) {
-            // A member that waits for its peers listens only at its peer URLs.
-            return open.stream()
-                    .filter(url -> peers.ask(url)
-                            .filter(peer -> peer.kind() != Presence.Kind.RUNS)
-                            .isEmpty())
-                    .findFirst()
-                    .map(url -> "a member may run at " + url + ", so the endpoints may be wrong");
         } catch (IOException e) {
             return Optional.of("cannot ask at the peer URLs: " + e.getMessage());
+        }
+    }
+
+    private PeerQuestions peers() throws IOException {
+        if (peers == null) {
+            peers = PeerQuestions.ofVariables();
+        }
+        return peers;
+    }
+
+    @Override
+    public void close() {
+        if (peers != null) {
+            peers.close();
         }
     }
 

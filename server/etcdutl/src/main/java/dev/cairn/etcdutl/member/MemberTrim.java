@@ -45,6 +45,7 @@ public final class MemberTrim {
     private final PrintWriter out;
     private final PrintWriter err;
     private final MemberUrls intended;
+    private final IdleEndpoints idle = new IdleEndpoints();
     private final Set<String> removedPeerUrls = new HashSet<>();
 
     /** The client URL of the member that took the last removal. All of the user's endpoints may have been removed. */
@@ -71,7 +72,7 @@ public final class MemberTrim {
             out.println("Nothing to remove: the name of no endpoint exists.");
             return;
         }
-        try {
+        try (idle) {
             boolean done = false;
             while (!done) {
                 done = retries.repeat(() -> step(ifRunning && !hasDeclared));
@@ -138,7 +139,7 @@ public final class MemberTrim {
         }
         // The caller may be about to mend the cluster, so a missing quorum alone must not stop it.
         if (mayBeIdle) {
-            Optional<String> doubt = IdleEndpoints.doubt(endpoints, kept);
+            Optional<String> doubt = idle.doubt(endpoints, kept);
             if (doubt.isEmpty()) {
                 out.println(
                         "Nothing was removed, because no cluster serves at " + String.join(",", endpoints.all()) + ".");
