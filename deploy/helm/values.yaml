@@ -265,8 +265,8 @@ sidecars: []
 # The pods of the jobs that declare the intended members, and of "helm test". They share nodeSelector, tolerations and
 # the security contexts with the members.
 hooks:
-  # False leaves out the job that runs before an upgrade, and the test. Do not lower replicaCount then. The job that runs
-  # beside the pods stays, because new members need it.
+  # False leaves out the job that runs before an upgrade, and the test. Do not lower replicaCount then. The job that
+  # runs beside the pods stays, because new members need it.
   enabled: true
   # Lets that job delete outdated pods while no pod is ready. It gets a role for the pods of the members.
   restartStuckPods: true

@@ -154,7 +154,8 @@ class ExamplesTest(unittest.TestCase):
 
     def test_the_job_gets_a_new_name_whenever_the_pods_change(self):
         changes = "logLevel=info", "logLevel=debug", "replicaCount=5", "image.tag=other", "hooks.podLabels.a=b"
-        names = {key for each in changes for key in render(PASSWORD, f"--set={each}") if key.startswith("Job/r-etcd-trim-")}
+        keys = (key for each in changes for key in render(PASSWORD, f"--set={each}"))
+        names = {key for key in keys if key.startswith("Job/r-etcd-trim-")}
         self.assertEqual(len(names), len(changes))
 
     def test_the_hooks_and_the_role_can_be_turned_off(self):

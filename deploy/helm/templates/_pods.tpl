@@ -31,7 +31,8 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- $context := last . }}
 {{- $global := (first .).Values.global }}
 {{- $adapts := toString ((($global).compatibility).openshift).adaptSecurityContext }}
-{{- if or (eq $adapts "force") (and (eq $adapts "auto") ((first .).Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
+{{- $isOpenShift := (first .).Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- if or (eq $adapts "force") (and (eq $adapts "auto") $isOpenShift) }}
 {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
 {{- end }}
 {{- if $context.enabled }}

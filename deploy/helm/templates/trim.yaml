@@ -2,8 +2,8 @@
 The hook that declares the intended members before an upgrade or a rollback. It removes the others while their pods
 still count for the quorum.
 
-The objects of the new release do not exist yet. So the job brings its own copy of the password, uses the default service
-account, and starts without a certificate that cert-manager has yet to issue.
+The objects of the new release do not exist yet. So the job brings its own copy of the password, uses the default
+service account, and starts without a certificate that cert-manager has yet to issue.
 */}}
 {{- if and (dig "enabled" true .Values.hooks) (not .Values.diagnosticMode.enabled) }}
 {{- $hook := dict "helm.sh/hook" "pre-upgrade,pre-rollback" }}

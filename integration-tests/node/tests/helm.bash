@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # Goal: whatever people do with Helm, no acknowledged write is lost and two clusters never serve. After the last correct
 # command, the cluster is healthy at the intended size without further help.
-# Method: each kind of step runs once, in an order and with sizes and delays that follow from TEST_SEED. Pods are evicted
-# and volumes are lost meanwhile. One client writes through the service, and another asks each pod for its cluster.
+# Method: each kind of step runs once, in an order and with sizes and delays that follow from TEST_SEED. Pods are
+# evicted and volumes are lost meanwhile. One client writes through the service, and another asks each pod for its
+# cluster.
 
 # shellcheck source=integration-tests/node/tests/support/chart.bash
 . /test/support/chart.bash
@@ -135,8 +136,8 @@ disturb() {
 }
 
 is_healthy() {
-    has_voters "$size" &&
-        [ "$(kubectl get statefulset "$NAME" --output 'jsonpath={.status.replicas} {.status.readyReplicas}')" = "$size $size" ] &&
+    local counts='jsonpath={.status.replicas} {.status.readyReplicas}'
+    has_voters "$size" && [ "$(kubectl get statefulset "$NAME" --output "$counts")" = "$size $size" ] &&
         [ "$(kubectl get persistentvolumeclaims --output 'jsonpath={..deletionTimestamp}')" = '' ]
 }
 

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stands for {@code etcdutl member trim --if-running}: declares the intended members, and removes the others, one at a
- * time. Learners go first, and then the voters that are down. A voter goes only while all that stay serve, and are a quorum.
+ * time. Learners go first, and then the voters that are down. A voter goes only while all that stay serve, and are a
+ * quorum.
  */
 final class SimTrim {
     private final Simulation simulation;

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Runs one, three or five machines with {@code --auto-join}, as the chart does. A change of the size has four steps:
  *
  * <ol>
- *   <li>{@link SimTrim} declares the list, and removes the surplus members. While no cluster has served, it does nothing.
+ *   <li>{@link SimTrim} declares the list, and removes the surplus members. While no cluster has served, it does
+ * nothing.
  *   <li>The list changes. Each process keeps the list with which it has started.
  *   <li>New machines start, and surplus ones stop and keep their volumes, each after a delay of its own.
  *   <li>{@link SimTrim} runs again beside that, in case no cluster has served at the first step.
@@ -157,7 +158,7 @@ final class StatefulSet {
                         .anyMatch(member -> !member.hasAnyOf(urls(target)));
     }
 
-    /** It waits for a cluster. The next change ends it, as the next upgrade of a release deletes the job of the last. */
+    /** It waits for a cluster. The next change ends it, as an upgrade deletes the job of the last one. */
     private void trimAgain(SimTrim trim, int change) {
         if (change == changes && trimming == null && !(world.clusters().hasServed() && trim.step())) {
             scheduler.after(TRIM_STEP_NANOS, "trim", () -> trimAgain(trim, change));

@@ -54,7 +54,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** {@code cairnpb.Admin}: accounting, quotas, the intended members, and what the console shows. Thread-safe; no call blocks. */
+/**
+ * {@code cairnpb.Admin}: accounting, quotas, the intended members, and what the console shows. Thread-safe; no call
+ * blocks.
+ */
 public final class AdminService extends AdminGrpc.AdminImplBase {
     private static final int TEXT_BYTES_MAX = 256;
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param peerUrls the URLs of the member that answers. A name may be out of date and lead to another machine, so an
  *     answer counts only for these URLs.
- * @param clusterId for RUNS, the ID of its cluster; for UNDECIDED and EMPTY, the ID of the cluster that it would bootstrap, or 0 if
- *     it bootstraps none
+ * @param clusterId for RUNS, the ID of its cluster; for UNDECIDED and EMPTY, the ID of the cluster that it would
+ *     bootstrap, or 0 if it bootstraps none
  * @param members for RUNS, the members as far as it has applied its log; for STOPPED, those that it has recorded;
  *     otherwise those of its list
  * @param directoryIds for RUNS and STOPPED, the directory IDs that it knows; may be empty
