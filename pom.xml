@@ -75,22 +75,20 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
 
-    <grpc.version>1.85.1</grpc.version>
-    <!-- The newest code generator that is published for Linux x86-64; its output runs on any later grpc. -->
-    <grpc.codegen.version>1.82.1</grpc.codegen.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <jnr-ffi.version>2.2.18</jnr-ffi.version>
-    <zstd-jni.version>1.6.0-1</zstd-jni.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <!-- Its jars contain no licences. Update those in deploy/src/legal with it. -->
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
-    <micrometer.version>1.17.3</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <!-- From 2.15 on, its strict mode refuses unpaired surrogates, which etcd accepts. -->
     <gson.version>2.14.0</gson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <dnsjava.version>3.6.5</dnsjava.version>
+    <dnsjava.version>3.7.1</dnsjava.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -99,18 +97,18 @@
     <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
     <jspecify.version>1.0.1</jspecify.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <jetcd.version>0.8.7</jetcd.version>
 
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <jacoco.version>0.8.16</jacoco.version>
 
 
-    <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
     <!-- What the JVM of a test needs; lmdbjava adds to it on newer JDKs (profile below). -->
@@ -486,7 +484,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <compilerArgs>
               <arg>-Xlint:-options</arg>
@@ -497,7 +495,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk} ${test.jvm.opens} -Dcairn.logging=true</argLine>
             <systemPropertyVariables>
@@ -509,15 +507,15 @@
         </plugin>
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
@@ -530,14 +528,14 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>5.1.8</version>
+          <version>5.1.14</version>
         </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.3</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>versions</id>
@@ -547,7 +545,7 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.9,)</version>
+                  <version>[3.10,)</version>
                   <message>Use the wrapper: ./mvnw</message>
                 </requireMavenVersion>
                 <requireJavaVersion>
@@ -561,7 +559,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>

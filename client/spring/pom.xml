@@ -19,8 +19,8 @@
     <!-- Spring binds the properties by the names of the parameters. -->
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- Spring Boot's BOM is not imported: every build of any module would have to download it and its imports. -->
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <spring-integration.version>7.2.0</spring-integration.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-integration.version>7.2.1</spring-integration.version>
   </properties>
 
   <dependencies>
@@ -59,7 +59,7 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
-      <version>2.22</version>
+      <version>2.23</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

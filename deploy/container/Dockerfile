@@ -3,7 +3,7 @@
 #
 #   docker build -f deploy/container/Dockerfile -t localhost/cairn/etcd:3.7.5-cairn.0.1.0 .
 
-FROM golang:1.26-trixie AS etcdctl
+FROM golang:1.27-trixie AS etcdctl
 WORKDIR /source
 COPY deploy/container/etcdctl/ ./
 ENV CGO_ENABLED=0

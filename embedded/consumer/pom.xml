@@ -48,7 +48,7 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-      <version>1.6.6</version>
+      <version>1.6.10</version>
       <scope>test</scope>
     </dependency>
     <!-- The benchmark of the server's CPU time runs Spring's leader initiators. -->
@@ -67,7 +67,7 @@
     <dependency>
       <groupId>org.springframework.integration</groupId>
       <artifactId>spring-integration-core</artifactId>
-      <version>7.2.0</version>
+      <version>7.2.1</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -76,11 +76,11 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <excludes>
             <exclude>**/jmh_generated/*</exclude>

@@ -13,7 +13,7 @@
   <artifactId>cairn-s3</artifactId>
 
   <properties>
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <tink.version>1.24.0</tink.version>
   </properties>
 

@@ -1,7 +1,7 @@
 // Pins the etcdctl of the image. "go install" cannot build it, because its own go.mod replaces modules.
 module dev.cairn/deploy/container/etcdctl
 
-go 1.26.0
+go 1.27.0
 
 tool go.etcd.io/etcd/etcdctl/v3
 
