@@ -63,6 +63,9 @@ final class FollowerRole implements Role {
             case READ_INDEX -> {
                 if (machine.leader() == Message.NONE) {
                     machine.eventLog().noLeaderForRead(machine.term());
+                } else if (message.from() == Message.NONE && leaderNumbersHeartbeats) {
+                    // Not as the term of the message, with which a former leader that runs etcd could not forward it.
+                    forward(machine, message.toBuilder().log(machine.term(), 0).build(), 0);
                 } else {
                     forward(machine, message, 0);
                 }

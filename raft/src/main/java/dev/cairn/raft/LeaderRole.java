@@ -12,6 +12,8 @@ import dev.cairn.raft.message.MessageType;
 import dev.cairn.raft.progress.Progress;
 import dev.cairn.raft.progress.ProgressTracker;
 import dev.cairn.raft.progress.ReplicationState;
+import dev.cairn.raft.quorum.Vote;
+import dev.cairn.raft.quorum.VoteResult;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -494,7 +496,9 @@ final class LeaderRole implements Role {
         }
         switch (machine.config().readOnlyOption()) {
             case SAFE -> {
-                if (reads.add(new PendingReads.Read(
+                if (isConfirmedBySender(machine, request)) {
+                    grant(machine, request, committed);
+                } else if (reads.add(new PendingReads.Read(
                         request, committed, machine.heartbeats().next()))) {
                     broadcastHeartbeat(machine);
                 } else {
@@ -503,6 +507,19 @@ final class LeaderRole implements Role {
             }
             case LEASE_BASED -> grant(machine, request, committed);
         }
+    }
+
+    /**
+     * Whether the sender was in this term after its read had begun, and is a quorum with this leader. No leader of a
+     * later term had then been elected when the read began, which is all that heartbeats would prove.
+     */
+    private static boolean isConfirmedBySender(RaftMachine machine, Message request) {
+        return request.logTerm() == machine.term()
+                && machine.configuration()
+                                .quorum()
+                                .voteResult(voter ->
+                                        voter == machine.id() || voter == request.from() ? Vote.GRANTED : Vote.MISSING)
+                        == VoteResult.WON;
     }
 
     private void broadcastHeartbeat(RaftMachine machine) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param to the receiver
  * @param from the sender; for {@link MessageType#TRANSFER_LEADER} the node that is to become leader
  * @param term the sender's term; for votes the term of the campaign; zero for local messages and forwarded requests
- * @param logTerm the term of the entry at {@code index}
+ * @param logTerm the term of the entry at {@code index}; for {@link MessageType#READ_INDEX} that of the member that asks, or zero
  * @param index an index whose meaning depends on the type
  * @param entries log entries, or the request of a read
  * @param commit a commit index
