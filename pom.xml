@@ -77,6 +77,8 @@
 
     <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
+    <!-- The flavour that gRPC uses. -->
+    <guava.version>33.8.0-android</guava.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <jnr-ffi.version>2.2.18</jnr-ffi.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
@@ -357,6 +359,11 @@
         <groupId>org.lmdbjava</groupId>
         <artifactId>lmdbjava</artifactId>
         <version>${lmdbjava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.jnr</groupId>

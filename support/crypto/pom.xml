@@ -25,6 +25,10 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
     <!-- Only dev.cairn.crypto.tls uses Netty, and the modules that dial have it already. -->
     <dependency>
       <groupId>io.grpc</groupId>

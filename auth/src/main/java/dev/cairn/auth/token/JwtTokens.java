@@ -1,5 +1,9 @@
 package dev.cairn.auth.token;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.JWSObject;
@@ -16,6 +20,7 @@ import java.security.PublicKey;
 import java.text.ParseException;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A restore takes the auth revision back, so the same number can stand for other users and passwords. The bootstrap
  * ID of the cluster tells the two apart. etcd ignores this claim, and neither etcd nor other signers set it.
  *
- * <p>Immutable and thread-safe; signing takes up to a millisecond on the caller's thread.
+ * <p>Thread-safe. Signing and verifying take up to a millisecond on the caller's thread, so the claims of the last
+ * {@value #VERIFIED_MAX} tokens with a valid signature are kept. The claims are checked at each use.
  */
 public final class JwtTokens {
     private static final String USERNAME = "username";
@@ -41,6 +47,7 @@ public final class JwtTokens {
     private static final String BOOTSTRAP_ID = "founding";
     private static final String EXPIRES = "exp";
     private static final String NOT_BEFORE = "nbf";
+    private static final int VERIFIED_MAX = 4096;
 
     private final JwtAlgorithm algorithm;
     private final JWSHeader header;
@@ -48,6 +55,13 @@ public final class JwtTokens {
     private final boolean canSign;
     private final Key verifyingKey;
     private final long ttlSeconds;
+
+    /** By the SHA-256 of the token, so that neither a heap dump nor the time of a lookup reveals a token. */
+    private final Cache<HashCode, Claims> verified =
+            CacheBuilder.newBuilder().maximumSize(VERIFIED_MAX).build();
+
+    /** Valid from {@code notBefore} until just before {@code expires}, in seconds since the epoch. */
+    private record Claims(AuthInfo who, @Nullable Object bootstrapId, long notBefore, long expires) {}
 
     private JwtTokens(JwtAlgorithm algorithm, @Nullable Key signingKey, Key verifyingKey, long ttlSeconds) {
         if (ttlSeconds < 1) {
@@ -166,6 +180,23 @@ public final class JwtTokens {
      * @param bootstrapId the bootstrap ID of the cluster; 0 if this member knows none
      */
     public @Nullable AuthInfo identityOf(String token, long bootstrapId, long nowEpochSeconds) {
+        HashCode digest = Hashing.sha256().hashUnencodedChars(token);
+        Claims claims = verified.getIfPresent(digest);
+        if (claims == null) {
+            claims = verify(token);
+            if (claims == null) {
+                return null;
+            }
+            verified.put(digest, claims);
+        }
+        Object issuedIn = claims.bootstrapId();
+        boolean foreign = issuedIn != null && bootstrapId != 0 && !issuedIn.equals(Long.toHexString(bootstrapId));
+        return foreign || nowEpochSeconds < claims.notBefore() || nowEpochSeconds >= claims.expires()
+                ? null
+                : claims.who();
+    }
+
+    private @Nullable Claims verify(String token) {
         try {
             JWSObject parsed = JWSObject.parse(token);
             // Only the configured algorithm is accepted: the token must not choose how it is verified.
@@ -180,19 +211,12 @@ public final class JwtTokens {
                 return null;
             }
             // The other claims are optional, since the token may have been signed by another program with the same key.
-            Object issuedIn = claims.get(BOOTSTRAP_ID);
-            if (issuedIn != null && bootstrapId != 0 && !issuedIn.equals(Long.toHexString(bootstrapId))) {
+            if (!(Objects.requireNonNullElse(claims.get(NOT_BEFORE), Long.MIN_VALUE) instanceof Number begin)
+                    || !(Objects.requireNonNullElse(claims.get(EXPIRES), Long.MAX_VALUE) instanceof Number end)) {
                 return null;
             }
-            Object expires = claims.get(EXPIRES);
-            if (expires != null && !(expires instanceof Number end && nowEpochSeconds < end.longValue())) {
-                return null;
-            }
-            Object begins = claims.get(NOT_BEFORE);
-            if (begins != null && !(begins instanceof Number begin && nowEpochSeconds >= begin.longValue())) {
-                return null;
-            }
-            return new AuthInfo(username, revision.longValue());
+            AuthInfo who = new AuthInfo(username, revision.longValue());
+            return new Claims(who, claims.get(BOOTSTRAP_ID), begin.longValue(), end.longValue());
         } catch (ParseException | JOSEException | IllegalStateException | IllegalArgumentException e) {
             return null;
         }

@@ -106,6 +106,9 @@ class JwtTokensTest {
     @MethodSource("tokensOfEtcd")
     void shouldRefuseTokenThatWasChangedAnywhere(Golden golden) throws GeneralSecurityException {
         JwtTokens tokens = golden.tokens();
+        assertThat(tokens.identityOf(golden.token, EXPIRED - 1))
+                .as("the original, which is then known")
+                .isNotNull();
         for (int i = 0; i < golden.token.length(); i += 7) {
             char[] changed = golden.token.toCharArray();
             changed[i] = changed[i] == 'A' ? 'B' : 'A';

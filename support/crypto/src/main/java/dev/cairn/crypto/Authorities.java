@@ -1,5 +1,9 @@
 package dev.cairn.crypto;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -12,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The authorities of a CA bundle or of the system. Checks whether a certificate chain leads to one of them, by the
- * rules of Go's verifier (docs/internals/decisions/0038). Immutable.
+ * rules of Go's verifier (docs/internals/decisions/0038). Thread-safe.
  *
  * <p>Only the extended key usage restricts what a certificate may be used for, and it also applies to the certificates
  * of its issuers; the key usage only matters for issuers. The constraints of a trusted authority apply too. One valid
@@ -30,7 +34,16 @@ public final class Authorities {
     /** The most signatures that are checked for one chain, as in Go. */
     private static final int LINKS_MAX = 100;
 
+    private static final int VERIFIED_MAX = 1024;
+
     private final Supplier<Set<ParsedCertificate>> trusted;
+
+    /**
+     * The SHA-256 of each certificate and issuer whose signature was found valid lately. A connection is checked more
+     * than once, and clients reconnect. All other rules are applied each time.
+     */
+    private final Cache<HashCode, Boolean> verified =
+            CacheBuilder.newBuilder().maximumSize(VERIFIED_MAX).build();
 
     private Authorities(Supplier<Set<ParsedCertificate>> trusted) {
         this.trusted = trusted;
@@ -93,6 +106,19 @@ public final class Authorities {
         return found;
     }
 
+    private void checkSignature(ParsedCertificate certificate, ParsedCertificate issuer) throws CertificateException {
+        // An encoding begins with its length, so no other pair gives the same bytes.
+        HashCode link = Hashing.sha256()
+                .newHasher()
+                .putBytes(certificate.getEncoded())
+                .putBytes(issuer.getEncoded())
+                .hash();
+        if (verified.getIfPresent(link) == null) {
+            certificate.checkSignature(issuer);
+            verified.put(link, true);
+        }
+    }
+
     private static void checkAlone(ParsedCertificate certificate, boolean checksTime) throws CertificateException {
         if (certificate.hasUnsupportedCriticalExtension()) {
             throw new CertificateException("x509: unhandled critical extension");
@@ -103,7 +129,7 @@ public final class Authorities {
     }
 
     /** The search for a valid path, among sent certificates in any order. Confined to one call. */
-    private static final class Search {
+    private final class Search {
         private final Set<ParsedCertificate> roots;
         private final List<ParsedCertificate> candidates;
         private final String use;
@@ -156,7 +182,7 @@ public final class Authorities {
             }
             links++;
             try {
-                last.checkSignature(issuer);
+                checkSignature(last, issuer);
                 checkAlone(issuer, checksTime);
                 if (start.size() - 1 > issuer.extensions().pathLength) {
                     throw new CertificateException("x509: too many intermediates for path length constraint");

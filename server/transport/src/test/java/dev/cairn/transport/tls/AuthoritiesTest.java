@@ -214,6 +214,26 @@ class AuthoritiesTest {
         assertThat(accepts(List.of(root("root", authority())), sent)).isFalse();
     }
 
+    /** An intermediate with the name of another one must not profit from a signature that was checked before. */
+    @Test
+    void shouldRememberASignatureOnlyForItsCertificateAndIssuer() throws Exception {
+        Issuer root = root("root", authority());
+        Issuer real = root.issue("between", authority());
+        Issuer namesake = root.issue("between", authority());
+        X509Certificate alice = real.issue("alice").certificate();
+        Authorities authorities = Certificates.authorities(
+                new TlsFile(TlsPath.of("ca", Path.of("ca")), pem(List.of(root)).getBytes(StandardCharsets.US_ASCII)));
+        for (int round = 0; round < 2; round++) {
+            assertThat(authorities.trustsAtAnyTime(new X509Certificate[] {alice, real.certificate()}, false))
+                    .isTrue();
+            assertThat(authorities.trustsAtAnyTime(new X509Certificate[] {alice, namesake.certificate()}, false))
+                    .isFalse();
+            X509Certificate other = namesake.issue("alice").certificate();
+            assertThat(authorities.trustsAtAnyTime(new X509Certificate[] {other, real.certificate()}, false))
+                    .isFalse();
+        }
+    }
+
     private static boolean accepts(List<Issuer> trusted, Issuer... sent) throws Exception {
         return refusal(trusted, sent) == null;
     }
