@@ -45,5 +45,13 @@ public interface RevisionLog {
     /** Receives events in revision order. */
     interface EventSink {
         void accept(Event event);
+
+        /** Whether the events of a key are needed. Asked some time before they are passed on; must not use the log. */
+        default boolean wants(ByteString key) {
+            return true;
+        }
+
+        /** Takes the place of {@link #accept} for an event that was not read because its key was not wanted. */
+        default void skip(long revision) {}
     }
 }

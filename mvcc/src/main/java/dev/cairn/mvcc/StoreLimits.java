@@ -26,7 +26,7 @@ package dev.cairn.mvcc;
  * @param loadKeysBytes the memory for the keys of a received store that are not written yet
  * @param sliceEntries the entries of one slice of a long read; 2048 take about half a millisecond
  * @param shortReadEntriesMax the most entries of a short range in the backend, and in the overlay, with deleted keys
- * @param sortedPrefixBytes the beginning of each value that a sort by value keeps in memory
+ * @param sortedValueBytes the part of each value that a sort by value keeps in memory
  * @param spaceRecordsPerStep the records that a scan of the used space reads in one transaction
  * @param versionCopyBytesMax the memory for removed versions that responses still need; beyond it a compaction waits
  */
@@ -53,7 +53,7 @@ public record StoreLimits(
         long loadKeysBytes,
         int sliceEntries,
         int shortReadEntriesMax,
-        int sortedPrefixBytes,
+        int sortedValueBytes,
         int spaceRecordsPerStep,
         long versionCopyBytesMax,
         Counts counts,
@@ -81,7 +81,7 @@ public record StoreLimits(
             /* loadKeysBytes= */ 64 << 20,
             /* sliceEntries= */ 2048,
             /* shortReadEntriesMax= */ 32,
-            /* sortedPrefixBytes= */ 64,
+            /* sortedValueBytes= */ 64,
             /* spaceRecordsPerStep= */ 2000,
             /* versionCopyBytesMax= */ 128 << 20,
             new Counts(64, 256, 1024, 16, 64, 16 << 20),

@@ -1,5 +1,6 @@
 package dev.cairn.watch;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.HeldHistory;
 import dev.cairn.mvcc.KvException;
@@ -259,7 +260,7 @@ final class CatchUp {
             next = recent.next();
         } else {
             try {
-                next = passes.read(from, held, this::append);
+                next = passes.read(from, held, new PassSink());
             } catch (KvException e) {
                 if (e.reason() != KvException.Reason.COMPACTED) {
                     throw new IllegalStateException("cannot read revision " + from, e);
@@ -299,10 +300,32 @@ final class CatchUp {
         return next;
     }
 
-    private void append(SharedEvent event) {
-        long revision = event.revision();
+    /** No reader is added during a pass, so a key that is not wanted stays so. */
+    private final class PassSink implements PassReader.Sink {
+        @Override
+        public boolean wants(ByteString key) {
+            return index.hasMatch(key);
+        }
+
+        @Override
+        public void skip(long revision) {
+            reach(revision);
+        }
+
+        @Override
+        public void accept(SharedEvent event) {
+            append(event);
+        }
+    }
+
+    private void reach(long revision) {
         passAt = revision;
         examined.lazySet(examined.get() + 1);
+    }
+
+    private void append(SharedEvent event) {
+        long revision = event.revision();
+        reach(revision);
         index.forEachMatch(event.event().key(), reader -> {
             boolean joined = passFrom <= reader.next && reader.next <= revision;
             if (!joined || !reader.watcher.wants(event)) {

@@ -1,11 +1,12 @@
 package dev.cairn.watch;
 
+import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.HeldHistory;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.RevisionLog;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +26,17 @@ final class PassReader {
     private final long keptBytesMax;
     private @Nullable Pass kept;
 
-    /** What the current pass may still add; negative if it is too large to be kept. */
-    private long roomBytes;
+    /** The first revision of the last pass that was long enough to be kept, but lacked events. It is read whole next. */
+    private long wholeFrom = -1;
+
+    /** Receives the events of a pass; see {@link RevisionLog.EventSink}. */
+    interface Sink {
+        boolean wants(ByteString key);
+
+        void skip(long revision);
+
+        void accept(SharedEvent event);
+    }
 
     PassReader(RevisionLog log, WatchOptions options, long hubBudgetBytes) {
         this.keptBytesMax = hubBudgetBytes / KEPT_FRACTION;
@@ -35,29 +45,61 @@ final class PassReader {
     }
 
     /** Like {@link RevisionLog#read}, with the limits of a pass, and through the hold if there is one. */
-    long read(long from, @Nullable HeldHistory held, Consumer<SharedEvent> sink) throws KvException {
+    long read(long from, @Nullable HeldHistory held, Sink sink) throws KvException {
         long compacted = log.compactedRevision();
         if (kept != null && kept.from == from && kept.compacted == compacted) {
-            kept.events.forEach(sink);
+            kept.events.forEach(sink::accept);
             return kept.next;
         }
-        List<SharedEvent> events = new ArrayList<>();
-        roomBytes = keptBytesMax;
-        RevisionLog.EventSink keeping = event -> {
+        Keeping keeping = new Keeping(sink, from == wholeFrom);
+        long next = held == null
+                ? log.read(from, options.passEventsMax(), options.passBytesMax(), keeping)
+                : held.read(from, options.passEventsMax(), options.passBytesMax(), keeping);
+        if (keeping.roomBytes >= 0 && keeping.events.size() + keeping.skipped > options.passEventsMax()) {
+            if (keeping.skipped == 0) {
+                kept = new Pass(from, next, compacted, keeping.events);
+            } else {
+                wholeFrom = from;
+            }
+        }
+        return next;
+    }
+
+    private final class Keeping implements RevisionLog.EventSink {
+        private final Sink sink;
+        private final boolean whole;
+        private final List<SharedEvent> events = new ArrayList<>();
+
+        /** What the pass may still add; negative if it is too large to be kept. */
+        private long roomBytes = keptBytesMax;
+
+        private long skipped;
+
+        Keeping(Sink sink, boolean whole) {
+            this.sink = sink;
+            this.whole = whole;
+        }
+
+        @Override
+        public boolean wants(ByteString key) {
+            return whole || sink.wants(key);
+        }
+
+        @Override
+        public void skip(long revision) {
+            skipped++;
+            sink.skip(revision);
+        }
+
+        @Override
+        public void accept(Event event) {
             SharedEvent shared = new SharedEvent(event);
             roomBytes -= shared.cost();
             if (roomBytes >= 0) {
                 events.add(shared);
             }
             sink.accept(shared);
-        };
-        long next = held == null
-                ? log.read(from, options.passEventsMax(), options.passBytesMax(), keeping)
-                : held.read(from, options.passEventsMax(), options.passBytesMax(), keeping);
-        if (roomBytes >= 0 && events.size() > options.passEventsMax()) {
-            kept = new Pass(from, next, compacted, events);
         }
-        return next;
     }
 
     /** Releases the kept events. */

@@ -84,6 +84,12 @@ final class RangeIndex<E extends RangeIndex.Entry<E>> {
         forEachGroup(key, first -> forEachInGroup(first, consumer));
     }
 
+    boolean hasMatch(ByteString key) {
+        boolean[] found = {false};
+        forEachGroup(key, first -> found[0] = true);
+        return found[0];
+    }
+
     /** As {@link #forEachMatch}, but passes only the first entry of each group. */
     void forEachGroup(ByteString key, Consumer<E> consumer) {
         E first = singles.get(key);

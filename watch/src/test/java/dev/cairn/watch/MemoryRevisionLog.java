@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -237,12 +238,19 @@ final class MemoryRevisionLog implements RevisionLog {
                 }
             }
         }
+        // As in the store, the sink is asked about all keys before it gets the first event.
+        Set<ByteString> wanted =
+                read.stream().map(Event::key).filter(sink::wants).collect(Collectors.toSet());
         for (Event event : read) {
             betweenEvents.run();
             if (eventsUntilFailure.getAndDecrement() == 0) {
                 throw new KvException(KvException.Reason.COMPACTED);
             }
-            sink.accept(event);
+            if (wanted.contains(event.key())) {
+                sink.accept(event);
+            } else {
+                sink.skip(event.revision().main());
+            }
         }
         return next;
     }

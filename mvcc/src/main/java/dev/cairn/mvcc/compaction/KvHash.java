@@ -5,7 +5,6 @@ import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
-import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.format.Layout;
@@ -142,7 +141,7 @@ public final class KvHash {
     private boolean hash(ReadView view, long lastMain, LongFunction<CombinedCrc> target) {
         return scan(view.txn(), lastMain, (at, record) -> {
             if (isHashed(view, at, record)) {
-                update(target.apply(at.main()), at, record);
+                target.apply(at.main()).update(at, record);
             }
         });
     }
@@ -187,17 +186,6 @@ public final class KvHash {
             return !anythingKept && at.main() < compacted;
         }
         return !anythingKept || isKept(view, at, CompressedKeyValue.fields(RevisionRecord.stored(record)));
-    }
-
-    private static void update(CombinedCrc crc, Revision at, ByteBuffer record) {
-        ByteBuffer keyValue = RevisionRecord.stored(record);
-        crc.update(EtcdRevision.encode(at, RevisionRecord.isTombstone(record)));
-        if (CompressedKeyValue.isCompressed(keyValue)) {
-            // Decompressing the values would take most of the time.
-            crc.combine(CompressedKeyValue.checksum(keyValue), CompressedKeyValue.length(keyValue));
-        } else {
-            crc.update(keyValue);
-        }
     }
 
     /** Whether this version is the newest of its key at the hashed revision. */

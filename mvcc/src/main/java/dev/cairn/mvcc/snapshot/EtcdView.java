@@ -3,9 +3,11 @@ package dev.cairn.mvcc.snapshot;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.mvcc.BucketVisitor;
+import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
+import dev.cairn.mvcc.compaction.CombinedCrc;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.KeyTable;
 import dev.cairn.mvcc.format.Layout;
@@ -16,8 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
-import java.util.zip.CRC32C;
+import java.util.function.BiConsumer;
 
 /** Presents the backend's content in the form of etcd's database. */
 public final class EtcdView {
@@ -31,23 +32,29 @@ public final class EtcdView {
 
     /** Visits all buckets; names and keys in byte order. */
     public static void visit(ReadView view, BucketVisitor visitor) {
-        visit(view.txn(), visitor, to -> visitRevisions(view, to));
+        visit(
+                view.txn(),
+                visitor,
+                () -> visitRevisions(view, (at, record) -> {
+                    byte[] key = EtcdRevision.encode(at, RevisionRecord.isTombstone(record));
+                    visitor.pair(UnsafeByteOperations.unsafeWrap(key), view.keyValueOf(record));
+                }));
     }
 
     /** As {@link #visit}, without the pairs of the bucket with the revisions. */
     static void visitTables(ReadTxn txn, BucketVisitor visitor) {
-        visit(txn, visitor, to -> {});
+        visit(txn, visitor, () -> {});
     }
 
-    private static void visit(ReadTxn txn, BucketVisitor visitor, Consumer<BucketVisitor> revisions) {
-        TreeMap<String, Consumer<BucketVisitor>> buckets = new TreeMap<>();
+    private static void visit(ReadTxn txn, BucketVisitor visitor, Runnable revisions) {
+        TreeMap<String, Runnable> buckets = new TreeMap<>();
         for (Table table : Table.values()) {
-            buckets.put(table.bucket(), to -> visitTable(txn, table, to));
+            buckets.put(table.bucket(), () -> visitTable(txn, table, visitor));
         }
         buckets.put(KEY_BUCKET, revisions);
         buckets.forEach((name, content) -> {
             visitor.bucket(name);
-            content.accept(visitor);
+            content.run();
         });
     }
 
@@ -59,21 +66,18 @@ public final class EtcdView {
         }
     }
 
-    private static void visitRevisions(ReadView view, BucketVisitor visitor) {
+    private static void visitRevisions(ReadView view, BiConsumer<Revision, ByteBuffer> visitor) {
         try (Cursor cursor = view.txn().cursor(Layout.REV)) {
             for (boolean found = cursor.first(); found; found = cursor.next()) {
-                ByteBuffer record = cursor.value();
-                byte[] key =
-                        EtcdRevision.encode(Layout.revisionAt(cursor.key(), 0), RevisionRecord.isTombstone(record));
-                visitor.pair(UnsafeByteOperations.unsafeWrap(key), view.keyValueOf(record));
+                visitor.accept(Layout.revisionAt(cursor.key(), 0), cursor.value());
             }
         }
     }
 
     /** The digest of {@code Maintenance.Hash}: CRC-32C over each bucket's name and pairs. */
-    public static int hash(Consumer<BucketVisitor> export) {
-        CRC32C crc = new CRC32C();
-        export.accept(new BucketVisitor() {
+    public static int hash(ReadView view) {
+        CombinedCrc crc = new CombinedCrc();
+        BucketVisitor tables = new BucketVisitor() {
             private boolean inMeta;
 
             @Override
@@ -89,7 +93,8 @@ public final class EtcdView {
                     crc.update(value.asReadOnlyByteBuffer());
                 }
             }
-        });
-        return (int) crc.getValue();
+        };
+        visit(view.txn(), tables, () -> visitRevisions(view, crc::update));
+        return crc.value();
     }
 }

@@ -637,9 +637,11 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
     @Override
     public int hash() {
         long started = System.nanoTime();
-        int hash = EtcdView.hash(this::export);
-        meter.onHash(System.nanoTime() - started);
-        return hash;
+        try (StoreFlusher.FlushedView flushed = flusher.flushAndOpen()) {
+            int hash = EtcdView.hash(flushed.view());
+            meter.onHash(System.nanoTime() - started);
+            return hash;
+        }
     }
 
     @Override

@@ -38,8 +38,8 @@ public interface StoreReads extends RevisionLog {
      * Close the result.
      *
      * @param memory counts what the result holds beyond the kept key-values
-     * @param endSlice runs after each slice of some thousand keys, while the read keeps its view. It may block, but
-     *     must not use the store
+     * @param endSlice runs after each slice of some thousand keys, while the read keeps its view. It may block, or
+     *     end the read by throwing, but must not use the store
      * @throws KvException also RESPONSE_TOO_LARGE
      */
     RangeResult range(RangeRequest request, long keptBytesMax, ResponseReservation memory, Runnable endSlice)

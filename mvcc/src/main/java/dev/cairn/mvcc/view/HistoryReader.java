@@ -18,6 +18,7 @@ import dev.cairn.mvcc.overlay.OverlayGeneration;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HistoryReader {
     private static final long NO_REVISION = -1;
+
+    /** The key-value of an event that is skipped. Any other has a key, and so is not empty. */
+    private static final ByteString NOT_READ = ByteString.EMPTY;
 
     private final StoreState state;
     private final CompactionPins pins;
@@ -49,7 +53,7 @@ public final class HistoryReader {
     private long read(@Nullable Hold held, long from, int maxEvents, long maxBytes, RevisionLog.EventSink sink)
             throws KvException {
         long current = state.current();
-        Piece piece = new Piece(current, maxEvents, maxBytes, NO_REVISION);
+        Piece piece = new Piece(current, maxEvents, maxBytes, NO_REVISION, sink::wants);
         CompactionPins.Pin pin = null;
         try {
             Revision start = new Revision(Math.max(0, from), 0);
@@ -70,7 +74,7 @@ public final class HistoryReader {
                         throw new KvException(KvException.Reason.COMPACTED);
                     }
                 }
-                piece.events.forEach(sink::accept);
+                piece.passTo(sink);
                 Revision splitAt = piece.splitAt;
                 if (splitAt == null) {
                     return Math.max(from, piece.next);
@@ -79,7 +83,7 @@ public final class HistoryReader {
                     pin.renew();
                 }
                 start = splitAt;
-                piece = new Piece(current, 0, 0, splitAt.main());
+                piece = new Piece(current, 0, 0, splitAt.main(), sink::wants);
             }
         } finally {
             if (pin != null) {
@@ -119,7 +123,7 @@ public final class HistoryReader {
                 }
                 // The mark of a bumped revision has no event.
                 if (RevisionRecord.keyValueBytes(cursor.value()) > 0) {
-                    piece.add(event(view, at, cursor.value()));
+                    piece.add(event(view, at, cursor.value(), piece.wanted));
                 }
                 found = cursor.next();
             }
@@ -150,9 +154,12 @@ public final class HistoryReader {
         return true;
     }
 
-    private Event event(ReadView view, Revision at, ByteBuffer encoded) {
+    private Event event(ReadView view, Revision at, ByteBuffer encoded, Predicate<ByteString> wanted) {
         RevisionRecord record = RevisionRecord.decode(at, encoded);
         ByteString key = record.fields().key();
+        if (!wanted.test(key)) {
+            return new Event(record.tombstone(), key, at, NOT_READ, null);
+        }
         ByteString eventKeyValue =
                 record.tombstone() ? KeyValues.deleteEvent(key, at.main()) : view.keyValueOf(encoded);
         Revision previous = record.previousTombstone() ? null : beforeRevision(view, at, record.previous());
@@ -183,6 +190,7 @@ public final class HistoryReader {
         private final long current;
         private final int maxEvents;
         private final long maxBytes;
+        private final Predicate<ByteString> wanted;
         private final List<Event> events = new ArrayList<>();
         private long bytes;
         private long lastMain;
@@ -197,7 +205,8 @@ public final class HistoryReader {
         private @Nullable Revision splitAt;
 
         /** @param continuedMain the main revision whose first events were in the previous piece */
-        Piece(long current, int maxEvents, long maxBytes, long continuedMain) {
+        Piece(long current, int maxEvents, long maxBytes, long continuedMain, Predicate<ByteString> wanted) {
+            this.wanted = wanted;
             this.current = current;
             this.maxEvents = maxEvents;
             this.maxBytes = maxBytes;
@@ -224,6 +233,16 @@ public final class HistoryReader {
                 return false;
             }
             return true;
+        }
+
+        void passTo(RevisionLog.EventSink sink) {
+            for (Event event : events) {
+                if (event.keyValue().equals(NOT_READ)) {
+                    sink.skip(event.revision().main());
+                } else {
+                    sink.accept(event);
+                }
+            }
         }
 
         void add(Event event) {
@@ -296,7 +315,7 @@ public final class HistoryReader {
 
         @Override
         public List<Event> readWithin(Revision from, int maxEvents, long maxBytes) throws KvException {
-            Piece piece = new Piece(state.current(), maxEvents, maxBytes, from.main());
+            Piece piece = new Piece(state.current(), maxEvents, maxBytes, from.main(), key -> true);
             piece.within = true;
             try (ReadView view = state.open()) {
                 check();

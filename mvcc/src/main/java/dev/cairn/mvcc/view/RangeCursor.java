@@ -252,9 +252,10 @@ public final class RangeCursor implements AutoCloseable {
 
     /** The encoded key-value, copied only if it is compressed. Valid as long as the view. */
     public ByteBuffer keyValueBuffer() {
-        return version != null
-                ? version.keyValue().asReadOnlyByteBuffer()
-                : view.storedKeyValueBuffer(revision(), id());
+        return view.scanned(
+                version != null
+                        ? version.keyValue().asReadOnlyByteBuffer()
+                        : view.storedKeyValueBuffer(revision(), id()));
     }
 
     /** The length of {@link #keyValue}. Usually known without reading the record. */

@@ -46,6 +46,9 @@ public final class ReadView implements AutoCloseable {
     /** The action between the slices of a read that need not make way for others. */
     public static final Runnable UNSLICED = () -> {};
 
+    /** So many bytes of a value take as long to decompress as an entry takes to scan. */
+    private static final int BYTES_PER_ENTRY = 256;
+
     private final Overlay.View overlay;
     private final ReadTxn txn;
     private final KeyCounts counts;
@@ -75,18 +78,25 @@ public final class ReadView implements AutoCloseable {
         this.failure = failure;
     }
 
-    /** Sets what runs after each slice. It may block, but must not use the store. */
+    /** Sets what runs after each slice. It may block or end the read by throwing, but must not use the store. */
     public ReadView slicedBy(Runnable action) {
         endSlice = action;
         return this;
     }
 
-    /** Counts an entry that a scan has passed. */
-    void scanned() {
-        if (++sliceEntries == limits.sliceEntries()) {
+    /** Counts an entry that a scan has passed, or a step that takes as long. */
+    public void scanned() {
+        if (++sliceEntries >= limits.sliceEntries()) {
             sliceEntries = 0;
             endSlice.run();
         }
+    }
+
+    /** Counts a key-value that was read with its value, and returns it. */
+    ByteBuffer scanned(ByteBuffer keyValue) {
+        sliceEntries += keyValue.remaining() / BYTES_PER_ENTRY;
+        scanned();
+        return keyValue;
     }
 
     public Overlay.View overlay() {
@@ -217,7 +227,8 @@ public final class ReadView implements AutoCloseable {
     /** The key-value of a revision that is visible in this view, from the overlay or the backend. */
     public ByteBuffer keyValueBuffer(Revision revision, Revision keyId) {
         Version recent = HistoryReader.recent(this, revision);
-        return recent != null ? recent.keyValue().asReadOnlyByteBuffer() : storedKeyValueBuffer(revision, keyId);
+        return scanned(
+                recent != null ? recent.keyValue().asReadOnlyByteBuffer() : storedKeyValueBuffer(revision, keyId));
     }
 
     /** The length of {@link #keyValueBuffer}. */

@@ -1,5 +1,7 @@
 package dev.cairn.mvcc.write;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.KvException.Reason;
@@ -212,17 +214,24 @@ public final class TxnEvaluator {
 
     private static boolean holds(Compare compare, RangeCursor key) {
         return switch (compare.getTarget()) {
-            case VALUE ->
-                isExpected(
-                        compare,
-                        KeyRange.KEY_ORDER.compare(
-                                KeyValues.decode(key.keyValue()).getValue(), compare.getValue()));
+            case VALUE -> isExpected(compare, valueOrder(compare, key));
             case CREATE -> holds(compare, key.create());
             case MOD -> holds(compare, key.mod());
             case VERSION -> holds(compare, key.versionNumber());
             case LEASE -> holds(compare, key.lease());
             case UNRECOGNIZED -> holds(compare, 0);
         };
+    }
+
+    /** The order of the key's value and the operand. For a test of equality, only whether it is 0 has a meaning. */
+    private static int valueOrder(Compare compare, RangeCursor key) {
+        boolean ordered = compare.getResult() == Compare.CompareResult.GREATER
+                || compare.getResult() == Compare.CompareResult.LESS;
+        if (!ordered && key.valueBytes(key.key()) != compare.getValue().size()) {
+            return 1;
+        }
+        ByteString value = UnsafeByteOperations.unsafeWrap(KeyValues.valueOf(key.keyValueBuffer()));
+        return KeyRange.KEY_ORDER.compare(value, compare.getValue());
     }
 
     /** @param number the key's revision, version or lease; 0 if the key does not exist */

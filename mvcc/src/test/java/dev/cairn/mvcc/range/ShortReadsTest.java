@@ -76,7 +76,7 @@ class ShortReadsTest {
         put("a", 3 * StoreLimits.DEFAULT.sliceEntries());
         RangeRequest sorted = range("a", "b").toBuilder()
                 .setSortTarget(RangeRequest.SortTarget.MOD)
-                .setSortOrder(RangeRequest.SortOrder.DESCEND)
+                .setSortOrder(RangeRequest.SortOrder.ASCEND)
                 .build();
         AtomicInteger slices = new AtomicInteger();
         try (RangeResult result =
@@ -91,5 +91,16 @@ class ShortReadsTest {
                 ResponseReservation.UNCOUNTED,
                 slices::incrementAndGet);
         assertThat(slices).hasValue(6);
+
+        slices.set(0);
+        store.range(
+                        sorted.toBuilder().clearLimit().build(),
+                        1 << 20,
+                        ResponseReservation.UNCOUNTED,
+                        slices::incrementAndGet)
+                .close();
+        assertThat(slices)
+                .as("a scan, and at least one comparison for each key")
+                .hasValueGreaterThanOrEqualTo(6);
     }
 }

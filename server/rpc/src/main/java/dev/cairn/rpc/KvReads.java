@@ -15,6 +15,7 @@ import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.serving.WireMessage;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
@@ -167,9 +168,17 @@ final class KvReads {
                     attempts.run(memory -> read(who, memory, StoreReads.UNSLICED), this::authorize);
                 } else {
                     Executor turn = readers.of(caller.connection());
-                    attempts.runOn(turn, memory -> read(who, memory, readers::endSlice), this::authorize);
+                    attempts.runOn(turn, memory -> read(who, memory, this::endSlice), this::authorize);
                 }
             });
+        }
+
+        /** Lets other reads run, and ends this one if its client has left. */
+        private void endSlice() {
+            readers.endSlice();
+            if (Calls.isCancelled(call)) {
+                throw Status.CANCELLED.asRuntimeException();
+            }
         }
 
         /** Sends the response, unless the permissions have changed since they were checked. */

@@ -37,10 +37,12 @@ import dev.cairn.member.version.Downgrades;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.memory.ResponseReservation;
+import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
@@ -72,6 +74,8 @@ import dev.cairn.threads.ThreadOwner;
 import io.grpc.BindableService;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
@@ -80,6 +84,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -286,6 +291,35 @@ class ServicesTest {
     }
 
     @Test
+    void shouldEndALongReadAtTheNextSliceAfterItsClientHasLeft() throws Exception {
+        var call = new RecordedCall<>(KVGrpc.getRangeMethod());
+        CompletableFuture<Integer> slices = new CompletableFuture<>();
+        InvocationHandler endless = (proxy, method, arguments) -> {
+            if (!method.getName().equals("range")) {
+                return method.getName().equals("isShort") ? false : method.invoke(store, arguments);
+            }
+            int passed = 0;
+            try {
+                for (; passed < 100; passed++) {
+                    call.cancelled = passed >= 3;
+                    ((Runnable) arguments[3]).run();
+                }
+                throw new KvException(KvException.Reason.COMPACTED);
+            } finally {
+                slices.complete(passed);
+            }
+        };
+        StoreReads slow = (StoreReads)
+                Proxy.newProxyInstance(StoreReads.class.getClassLoader(), new Class<?>[] {StoreReads.class}, endless);
+        var listener = CalledService.start(kv(slow, reads, task -> {})::bind, call, new Metadata());
+        listener.onMessage(
+                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build());
+        listener.onHalfClose();
+
+        assertThat(slices.get(30, TimeUnit.SECONDS)).isEqualTo(3);
+    }
+
+    @Test
     void shouldCheckALargeTransactionOutsideTheEventLoop() {
         List<Runnable> pool = new ArrayList<>();
         KvService kv = kv(reads, pool::add);
@@ -331,9 +365,13 @@ class ServicesTest {
 
     /** All proposals of the service time out. */
     private KvService kv(ReadGate gate, Executor checker) {
+        return kv(store, gate, checker);
+    }
+
+    private KvService kv(StoreReads keys, ReadGate gate, Executor checker) {
         FairReads readers = new FairReads(new ThreadOwner(), clock);
         return new KvService(
-                store,
+                keys,
                 (request, completion) -> completion.fail(EtcdError.TIMEOUT),
                 gate,
                 (request, refuse) -> true,
