@@ -58,6 +58,13 @@ final class CobraSyntax {
         return syntax.rewritten().toArray(String[]::new);
     }
 
+    /** The name of the subcommand that the words ask for, which need not exist; empty if they name none. */
+    static String firstCommand(CommandLine root, String... words) {
+        CobraSyntax syntax = new CobraSyntax(root);
+        int at = syntax.firstArgument(List.of(words));
+        return at < 0 ? "" : syntax.fullName(words[at]);
+    }
+
     /** Descends to the command that the words name, and returns the other words. */
     private List<String> withoutCommands(String... words) {
         List<String> rest = new ArrayList<>(List.of(words));

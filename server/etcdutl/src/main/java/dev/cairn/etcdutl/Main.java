@@ -33,7 +33,12 @@ import picocli.CommandLine.ParameterException;
         description = "Administers the files of a stopped Cairn member, and a running cluster.",
         mixinStandardHelpOptions = true,
         versionProvider = Main.Version.class,
-        subcommands = {
+        synopsisSubcommandLabel = "COMMAND")
+public final class Main implements Runnable {
+    /** The exit status of a Go program that panics. */
+    private static final int EXIT_PANIC = 2;
+
+    private static final List<Class<?>> COMMANDS = List.of(
             AuditCommand.class,
             BackupCommand.class,
             CheckCommand.class,
@@ -50,12 +55,7 @@ import picocli.CommandLine.ParameterException;
             SnapshotCommand.class,
             TopCommand.class,
             CommandLine.HelpCommand.class,
-            Main.VersionCommand.class
-        },
-        synopsisSubcommandLabel = "COMMAND")
-public final class Main implements Runnable {
-    /** The exit status of a Go program that panics. */
-    private static final int EXIT_PANIC = 2;
+            VersionCommand.class);
 
     @Option(
             names = {"-w", "--write-out"},
@@ -114,6 +114,7 @@ public final class Main implements Runnable {
     public static int run(String... arguments) {
         Main main = new Main();
         CommandLine line = new CommandLine(main);
+        commandsFor(CobraSyntax.firstCommand(line, arguments)).forEach(line::addSubcommand);
 
         // UTF-8 in every locale: the frames of tables are not ASCII.
         line.setOut(new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8), true));
@@ -133,6 +134,16 @@ public final class Main implements Runnable {
             line.getErr().println("--write-out has no effect on this command");
         }
         return status;
+    }
+
+    /** Building all commands takes longer than most of them run. Usage texts and the completion need them all. */
+    private static List<Class<?>> commandsFor(String name) {
+        return COMMANDS.stream()
+                .filter(type -> type != CompletionCommand.class && type != CommandLine.HelpCommand.class)
+                .filter(type -> type.getAnnotation(Command.class).name().equals(name))
+                .findFirst()
+                .<List<Class<?>>>map(List::of)
+                .orElse(COMMANDS);
     }
 
     /** Without a command, the tool prints its usage. */
