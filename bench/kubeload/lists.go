@@ -12,15 +12,15 @@ import (
 
 const pageSize = 500
 
-// listAndCompact lets the API servers list all pods by pages, in turn. Every second list is followed by a compaction
+// listAndCompact lets the API servers list all pods, in turn. Every second list is followed by a compaction
 // to the revision of the list before. No list starts in the last second of the load.
 func (l *load) listAndCompact(ctx context.Context) {
 	var previous int64
 	for round := 0; time.Until(l.end) > l.listPause+time.Second && sleep(l.running, l.listPause); round++ {
 		client := l.servers[round%len(l.servers)].client
-		revision, err := l.listByPages(ctx, client)
+		revision, err := l.list(ctx, client)
 		if err != nil {
-			l.fail(fmt.Errorf("list by pages: %w", err))
+			l.fail(fmt.Errorf("list: %w", err))
 			return
 		}
 		if l.compact && round%2 == 1 {
@@ -38,40 +38,68 @@ func (l *load) listAndCompact(ctx context.Context) {
 	}
 }
 
-// listWithoutPause lets the API servers list all pods by pages, in turn. The last list is completed after the end of
+// listWithoutPause lets the API servers list all pods, in turn. The last list is completed after the end of
 // the load, so that all work of the members belongs to a list that is counted.
 func (l *load) listWithoutPause(ctx context.Context) {
 	for round := 0; l.running.Err() == nil; round++ {
-		if _, err := l.listByPages(ctx, l.servers[round%len(l.servers)].client); err != nil {
-			l.fail(fmt.Errorf("list by pages: %w", err))
+		if _, err := l.list(ctx, l.servers[round%len(l.servers)].client); err != nil {
+			l.fail(fmt.Errorf("list: %w", err))
 		}
 	}
 }
 
-// listByPages records the duration of the list, and returns its revision.
-func (l *load) listByPages(ctx context.Context, client *clientv3.Client) (int64, error) {
-	began := time.Now()
+// list records the duration of a list of all pods, and returns its revision.
+func (l *load) list(ctx context.Context, client *clientv3.Client) (int64, error) {
+	began, read := time.Now(), l.listByPages
+	if l.streams {
+		read = l.listByStream
+	}
+	listed, revision, err := read(ctx, client)
+	if err != nil {
+		return 0, err
+	}
+	if listed < l.objects.pods {
+		return 0, fmt.Errorf("%d pods instead of %d", listed, l.objects.pods)
+	}
+	l.lists.add(time.Since(began))
+	return revision, nil
+}
+
+func (l *load) listByStream(ctx context.Context, client *clientv3.Client) (listed int, revision int64, err error) {
+	err = l.call(ctx, bulkTimeout, func(ctx context.Context) error {
+		chunks, err := client.GetStream(ctx, podPrefix, clientv3.WithPrefix())
+		if err != nil {
+			return err
+		}
+		listed = 0
+		for chunk := range chunks {
+			if err := chunk.Err(); err != nil {
+				return err
+			}
+			listed, revision = listed+len(chunk.Kvs), chunk.GetHeader().GetRevision()
+		}
+		return nil
+	})
+	return listed, revision, err
+}
+
+func (l *load) listByPages(ctx context.Context, client *clientv3.Client) (listed int, revision int64, err error) {
 	from, end := podPrefix, clientv3.WithRange(clientv3.GetPrefixRangeEnd(podPrefix))
-	var revision int64
-	for listed := 0; ; {
+	for {
 		var page *clientv3.GetResponse
 		err := l.call(ctx, bulkTimeout, func(ctx context.Context) (err error) {
 			page, err = client.Get(ctx, from, end, clientv3.WithLimit(pageSize), clientv3.WithRev(revision))
 			return err
 		})
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
 		if revision == 0 {
 			revision = page.Header.Revision
 		}
 		listed += len(page.Kvs)
 		if !page.More {
-			if listed < l.objects.pods {
-				return 0, fmt.Errorf("%d pods instead of %d", listed, l.objects.pods)
-			}
-			l.lists.add(time.Since(began))
-			return revision, nil
+			return listed, revision, nil
 		}
 		from = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
 	}

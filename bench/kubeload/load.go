@@ -24,20 +24,23 @@ const (
 
 // figures is the result of a load. Times are in milliseconds. A quantile without samples is left out.
 type figures struct {
-	Updates     int     `json:"updates"`
-	Rate        float64 `json:"rate"`
-	Slow        int     `json:"slow"`
-	Repeated    int64   `json:"repeated"`
-	P50         float64 `json:"p50,omitempty"`
-	P99         float64 `json:"p99,omitempty"`
-	P999        float64 `json:"p999,omitempty"`
-	Max         float64 `json:"max,omitempty"`
-	EventP99    float64 `json:"event_p99,omitempty"`
-	ListP50     float64 `json:"list_p50,omitempty"`
-	ProgressP50 float64 `json:"progress_p50,omitempty"`
-	ProgressP99 float64 `json:"progress_p99,omitempty"`
-	Lists       int     `json:"lists"`
-	WholeLists  int64   `json:"whole_lists"`
+	Updates      int     `json:"updates"`
+	Rate         float64 `json:"rate"`
+	Slow         int     `json:"slow"`
+	Repeated     int64   `json:"repeated"`
+	P50          float64 `json:"p50,omitempty"`
+	P99          float64 `json:"p99,omitempty"`
+	P999         float64 `json:"p999,omitempty"`
+	Max          float64 `json:"max,omitempty"`
+	EventP99     float64 `json:"event_p99,omitempty"`
+	ListP50      float64 `json:"list_p50,omitempty"`
+	ProgressP50  float64 `json:"progress_p50,omitempty"`
+	ProgressP99  float64 `json:"progress_p99,omitempty"`
+	GetP50       float64 `json:"get_p50,omitempty"`
+	CachedGetP50 float64 `json:"cached_get_p50,omitempty"`
+	Gets         int     `json:"gets"`
+	Lists        int     `json:"lists"`
+	WholeLists   int64   `json:"whole_lists"`
 }
 
 // load is the state that the goroutines of one load share.
@@ -55,6 +58,7 @@ type load struct {
 
 	tickets, repeated, wholeLists    atomic.Int64
 	updates, events, lists, progress samples
+	reads, cachedReads               samples
 	deliveries                       *deliveries
 }
 
@@ -65,6 +69,9 @@ type apiServer struct {
 	// written is the revision of a recent update of this API server.
 	written atomic.Int64
 	pending pendingProgress
+	// watched is the revision that the watch of the pods has reached, and waiting holds the gets that need a later one.
+	watched atomic.Int64
+	waiting pendingProgress
 }
 
 // runLoad runs one load for its duration, or until stop is closed.
@@ -85,13 +92,16 @@ func runLoad(ctx context.Context, c *cluster, o options, stop <-chan struct{}) (
 	var group sync.WaitGroup
 	if o.listsOnly {
 		group.Go(func() { l.listWithoutPause(ctx) })
-	} else {
+	} else if !o.getsOnly {
 		for caller := range callers {
 			group.Go(func() { l.sendUpdates(ctx, caller) })
 		}
 		if o.listPause > 0 {
 			group.Go(func() { l.listAndCompact(ctx) })
 		}
+	}
+	if o.gets > 0 {
+		group.Go(func() { l.sendGets(ctx) })
 	}
 	for lister := range o.listers {
 		group.Go(func() { l.listWhole(lister) })
@@ -143,20 +153,23 @@ func (l *load) prepare(ctx context.Context) error {
 
 func (l *load) figures(elapsed time.Duration) figures {
 	return figures{
-		Updates:     l.updates.count(),
-		Rate:        float64(l.updates.count()) / elapsed.Seconds(),
-		Slow:        l.updates.over(slow),
-		Repeated:    l.repeated.Load(),
-		P50:         l.updates.millis(0.5),
-		P99:         l.updates.millis(0.99),
-		P999:        l.updates.millis(0.999),
-		Max:         l.updates.millis(1),
-		EventP99:    l.events.millis(0.99),
-		ListP50:     l.lists.millis(0.5),
-		ProgressP50: l.progress.millis(0.5),
-		ProgressP99: l.progress.millis(0.99),
-		Lists:       l.lists.count(),
-		WholeLists:  l.wholeLists.Load(),
+		Updates:      l.updates.count(),
+		Rate:         float64(l.updates.count()) / elapsed.Seconds(),
+		Slow:         l.updates.over(slow),
+		Repeated:     l.repeated.Load(),
+		P50:          l.updates.millis(0.5),
+		P99:          l.updates.millis(0.99),
+		P999:         l.updates.millis(0.999),
+		Max:          l.updates.millis(1),
+		EventP99:     l.events.millis(0.99),
+		ListP50:      l.lists.millis(0.5),
+		ProgressP50:  l.progress.millis(0.5),
+		ProgressP99:  l.progress.millis(0.99),
+		GetP50:       l.reads.millis(0.5),
+		CachedGetP50: l.cachedReads.millis(0.5),
+		Gets:         l.reads.count(),
+		Lists:        l.lists.count(),
+		WholeLists:   l.wholeLists.Load(),
 	}
 }
 

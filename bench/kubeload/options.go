@@ -28,9 +28,12 @@ type options struct {
 	mix       mix
 	listPause time.Duration
 	listsOnly bool
+	getsOnly  bool
 	compact   bool
 	listers   int
 	progress  bool
+	gets      int
+	streams   bool
 	restarts  bool
 
 	searchSteps int
@@ -55,9 +58,12 @@ func parseOptions(arguments []string) (options, error) {
 	weights := f.String("mix", "7:2:1", "proportion of lease updates, pod updates and new events")
 	f.DurationVar(&o.listPause, "list-pause", 4*time.Second, "pause before each list by pages; 0 for no lists")
 	f.BoolVar(&o.listsOnly, "lists-only", false, "send no updates or compactions, and list by pages without a pause")
+	f.BoolVar(&o.getsOnly, "gets-only", false, "send nothing but the gets of --gets")
 	f.BoolVar(&o.compact, "compact", true, "after every second list, compact to the revision of the list before")
 	f.IntVar(&o.listers, "listers", 0, "callers that list all pods without pages, again and again")
 	f.BoolVar(&o.progress, "progress", false, "each API server requests the progress of its watches every 100 ms")
+	f.IntVar(&o.gets, "gets", 0, "linearizable gets a second; with --progress, each then waits for its API server's watch")
+	f.BoolVar(&o.streams, "streams", false, "list by RangeStream instead of pages")
 	f.BoolVar(&o.restarts, "restarts", false, "expect restarts: use all members, and repeat what a restart interrupts")
 	f.IntVar(&o.searchSteps, "search-steps", 0, "search the highest rate with p99 below 100 ms in this many steps")
 	f.DurationVar(&o.warmUp, "warm-up", 20*time.Second, "duration of the load at full speed before a search")
@@ -74,8 +80,8 @@ func parseOptions(arguments []string) (options, error) {
 		return o, fmt.Errorf("--mix must be like 7:2:1, not %q", *weights)
 	case min(o.servers, o.objects.nodes, o.objects.pods, o.fillBatch) < 1 || min(o.duration, o.warmUp) <= 0:
 		return o, errors.New("--servers, --nodes, --pods, --fill-batch, --duration and --warm-up must be positive")
-	case min(o.rate, o.listers, o.searchSteps) < 0 || o.listPause < 0:
-		return o, errors.New("--rate, --listers, --search-steps and --list-pause must not be negative")
+	case min(o.rate, o.gets, o.listers, o.searchSteps) < 0 || o.listPause < 0:
+		return o, errors.New("--rate, --gets, --listers, --search-steps and --list-pause must not be negative")
 	}
 	return o, nil
 }

@@ -46,10 +46,12 @@ type progressRequest struct {
 	revision int64
 }
 
-func (p *pendingProgress) add(revision int64) {
+func (p *pendingProgress) add(revision int64) { p.addSent(time.Now(), revision) }
+
+func (p *pendingProgress) addSent(sent time.Time, revision int64) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	p.requests = append(p.requests, progressRequest{time.Now(), revision})
+	p.requests = append(p.requests, progressRequest{sent, revision})
 }
 
 // answer records the latency of each request that a notification at this revision satisfies.

@@ -37,11 +37,15 @@ func (l *load) receive(watch clientv3.WatchChan, server *apiServer, prefix strin
 		// Both watches of an API server share a stream, and so get the same notifications.
 		if response.IsProgressNotify() && prefix == podPrefix {
 			server.pending.answer(response.Header.Revision, &l.progress)
+			l.reach(server, response.Header.Revision)
 		}
 		for _, event := range response.Events {
 			l.events.add(age(event.Kv.Value))
 			l.deliveries.deliver(server.number, event.Kv.ModRevision)
 			*next = event.Kv.ModRevision + 1
+			if prefix == podPrefix {
+				l.reach(server, event.Kv.ModRevision)
+			}
 		}
 	}
 	return errors.New("closed")

@@ -1,6 +1,7 @@
 package dev.cairn.bench;
 
 import dev.cairn.bench.process.Directories;
+import dev.cairn.bench.process.Programs;
 import dev.cairn.bench.process.Waiting;
 import dev.cairn.bench.work.Figure;
 import dev.cairn.bench.work.Group;
@@ -14,6 +15,7 @@ import dev.cairn.bench.work.Workloads;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -34,7 +36,8 @@ import picocli.CommandLine.Option;
         name = "bench/run",
         description =
                 "Runs Cairn and a real etcd alternately under the same workloads, and reports the results of both."
-                        + " Without --work and --group, it runs the published workloads, in about 100 minutes.",
+                        + " Without --work, --group and --operations, it runs the published workloads and all operations,"
+                        + " in about two and a half hours.",
         mixinStandardHelpOptions = true)
 public final class Bench implements Callable<Integer> {
     private static final int CLEAN_UP_TRIES = 50;
@@ -53,8 +56,8 @@ public final class Bench implements Callable<Integer> {
             description = "Directory with etcd, its benchmark tool and its certificates.")
     private Path oracle = Path.of("");
 
-    @Option(names = "--kubeload", description = "The program that bench/kubeload builds.")
-    private Path kubeload = Path.of("kubeload");
+    @Option(names = "--programs", description = "Directory into which the Go modules of bench are built.")
+    private Path ownPrograms = Path.of("");
 
     @Option(
             names = "--pairs",
@@ -108,6 +111,20 @@ public final class Bench implements Callable<Integer> {
                     + " cluster, disk, kubernetes, restart")
     private List<String> groups = List.of();
 
+    @Option(
+            names = "--operations",
+            arity = "0..1",
+            fallbackValue = ".",
+            paramLabel = "REGEX",
+            description =
+                    "Times single operations instead of workloads: all, or the groups of bench/operations that match.")
+    private Optional<String> operations = Optional.empty();
+
+    @Option(
+            names = "--seed",
+            description = "Decides the sizes, keys and values of the operations (default: a new one).")
+    private Optional<Long> seed = Optional.empty();
+
     @Option(names = "--list", description = "Lists the workloads with their targets, and exits.")
     private boolean list;
 
@@ -139,13 +156,47 @@ public final class Bench implements Callable<Integer> {
                     spec.commandLine(),
                     "--closed-seconds and --seconds must be positive, and --warm-up must not be negative");
         }
+        if (operations.isPresent() && withoutEtcd) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "--operations needs etcd");
+        }
+        if (seed.isPresent() && !timesOperations()) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "--seed applies only to --operations");
+        }
         if (etcdRate.orElse(1) < 1) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--etcd-rate must be at least 1");
         }
         Plan plan = new Plan(share, closedSeconds, openSeconds, cold ? 0 : warmUpSeconds);
         Path scratch = Files.createTempDirectory("bench-");
         Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(scratch), "clean-up"));
-        return run(workloads, plan, scratch);
+        int status = workloads.isEmpty() ? 0 : run(workloads, plan, scratch);
+        return Math.max(status, timesOperations() ? timeOperations(scratch) : 0);
+    }
+
+    private Programs programs() {
+        return new Programs(oracle, ownPrograms);
+    }
+
+    private boolean timesOperations() {
+        return operations.isPresent() || (names.isEmpty() && groups.isEmpty() && !withoutEtcd);
+    }
+
+    /** @return 0, or 1 if an operation failed */
+    private int timeOperations(Path scratch) throws IOException {
+        List<String> command = new ArrayList<>(
+                List.of(programs().operations().toString(), "-rounds=" + pairs, "-groups=" + operations.orElse(".")));
+        seed.ifPresent(number -> command.add("-seed=" + number));
+        command.addAll(List.of(programs().etcd().toString(), ours.toString()));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+        builder.environment().put("TMPDIR", scratch.toString());
+        Process process = builder.start();
+        String table = LocalDate.now(ZoneOffset.UTC) + ", "
+                + Machine.describe(ours, programs().etcd()) + ".\n"
+                + new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        System.out.println(table);
+        if (directory.isPresent()) {
+            Files.writeString(Files.createDirectories(directory.get()).resolve("operations.md"), table);
+        }
+        return process.onExit().join().exitValue() == 0 ? 0 : 1;
     }
 
     private List<Workload> chosen() {
@@ -165,7 +216,7 @@ public final class Bench implements Callable<Integer> {
                     .filter(workload -> workload.group() == group && !workloads.contains(workload))
                     .forEach(workloads::add);
         }
-        if (workloads.isEmpty()) {
+        if (workloads.isEmpty() && operations.isEmpty()) {
             return list ? Workloads.all() : Workloads.headline();
         }
         return workloads;
@@ -228,18 +279,18 @@ public final class Bench implements Callable<Integer> {
     private Results.Measurement measure(Workload workload, Plan plan, Path scratch, Progress overall)
             throws IOException {
         try (Run oursRun = newRun(ours, plan, scratch);
-                Run etcdRun = newRun(oracle.resolve("etcd"), plan, scratch)) {
+                Run etcdRun = newRun(programs().etcd(), plan, scratch)) {
             return measure(workload, plan, oursRun, etcdRun, overall);
         }
     }
 
     private Run newRun(Path server, Plan plan, Path scratch) {
-        return new Run(server, oracle, kubeload, scratch, plan, () -> rates(plan, scratch));
+        return new Run(server, programs(), scratch, plan, () -> rates(plan, scratch));
     }
 
     private Rates rates(Plan plan, Path scratch) throws IOException {
         if (etcdRate.isEmpty()) {
-            try (Run etcd = newRun(oracle.resolve("etcd"), plan, scratch)) {
+            try (Run etcd = newRun(programs().etcd(), plan, scratch)) {
                 etcdRate = Optional.of(Rates.search(etcd).sustained());
             }
             progress.println("etcd sustains " + etcdRate.get() + " updates a second");
@@ -301,7 +352,7 @@ public final class Bench implements Callable<Integer> {
                 Locale.ROOT,
                 "%s, %s; %d %s. Loads other than Kubernetes': %s; %.3g s of clients, %.3g s at a steady rate%s.",
                 LocalDate.now(ZoneOffset.UTC),
-                Machine.describe(ours, oracle.resolve("etcd")),
+                Machine.describe(ours, programs().etcd()),
                 pairs,
                 withoutEtcd ? "runs without etcd" : "interleaved pairs",
                 plan.cold()

@@ -28,6 +28,8 @@ class BenchTest {
         assertThat(refusal("--pairs=0")).contains("--share and --pairs must be at least 1");
         assertThat(refusal("--etcd-rate=0")).contains("--etcd-rate must be at least 1");
         assertThat(refusal("--warm-up=-1")).contains("--warm-up");
+        assertThat(refusal("--operations", "--without-etcd")).contains("--operations needs etcd");
+        assertThat(refusal("--seed=1", "--group=hot")).contains("--seed applies only");
         assertThat(refusal("--seconds=0")).contains("--seconds");
     }
 }

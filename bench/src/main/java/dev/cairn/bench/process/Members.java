@@ -13,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,13 +51,12 @@ public final class Members implements Channels, AutoCloseable {
     /**
      * Returns when all members serve.
      *
-     * @param fixtures the directory of etcd's test certificates
      * @param scratch the parent of the members' directories
      */
-    public static Members start(Setting setting, Path binary, Path fixtures, Path scratch) throws IOException {
-        Members members = new Members(setting, fixtures, Files.createTempDirectory(scratch, "members-"));
+    public static Members start(Setting setting, Path binary, Programs programs, Path scratch) throws IOException {
+        Members members = new Members(setting, programs.fixtures(), Files.createTempDirectory(scratch, "members-"));
         try {
-            members.start(binary);
+            members.start(binary, programs);
         } catch (IOException | RuntimeException e) {
             members.close();
             throw e;
@@ -64,7 +64,7 @@ public final class Members implements Channels, AutoCloseable {
         return members;
     }
 
-    private void start(Path binary) throws IOException {
+    private void start(Path binary, Programs programs) throws IOException {
         List<Ports> ports = Ports.free(setting);
         StringBuilder cluster = new StringBuilder();
         for (int i = 0; i < ports.size(); i++) {
@@ -79,6 +79,15 @@ public final class Members implements Channels, AutoCloseable {
         for (int i = 0; i < ports.size(); i++) {
             String name = "m" + i;
             all.add(new Server(setting, binary, directory.resolve(name), name, ports.get(i), initialCluster, further));
+            if (setting == Setting.DEPLOYED) {
+                all.get(i)
+                        .runUnder(List.of(
+                                programs.delay().toString(),
+                                "-sync=" + Setting.SYNC_MILLIS + "ms",
+                                "-trip=" + Setting.TRIP_MILLIS + "ms",
+                                "-from=" + URI.create(ports.get(i).peerUrl()).getAuthority(),
+                                "-to=" + ports.get(i).peerListener()));
+            }
         }
         for (Server server : all) {
             if (setting.isKubernetes()) {
@@ -88,7 +97,7 @@ public final class Members implements Channels, AutoCloseable {
                 String name = "cairn-bench-" + directory.getFileName() + "-" + limits.size();
                 CpuLimit limit = CpuLimit.create(CpuLimit.CGROUPS, name, Setting.MILLICORES);
                 limits.add(limit);
-                server.limit(limit);
+                server.runUnder(limit.commandPrefix());
             }
         }
         launchAll();

@@ -8,18 +8,20 @@ import java.util.List;
  *
  * @param client host and port for clients
  * @param peerUrl URL for peers
+ * @param peerListener host and port behind that URL, which differ from it if there is a relay
  */
-record Ports(String client, String peerUrl) {
+record Ports(String client, String peerUrl, String peerListener) {
     /** Returns different ports for each member. */
     static List<Ports> free(Setting setting) {
         List<Ports> found = new ArrayList<>();
         for (int i = 0; i < setting.members(); i++) {
-            found.add(new Ports("127.0.0.1:" + next(), setting.scheme() + "://127.0.0.1:" + next()));
+            String peer = next();
+            found.add(new Ports(next(), setting.scheme() + "://" + peer, setting == Setting.DEPLOYED ? next() : peer));
         }
         return found;
     }
 
-    private static int next() {
-        return dev.cairn.testing.Ports.next();
+    private static String next() {
+        return "127.0.0.1:" + dev.cairn.testing.Ports.next();
     }
 }

@@ -50,7 +50,7 @@ public final class Server implements AutoCloseable {
                 "--data-dir=" + data,
                 "--listen-client-urls=" + scheme + "://" + target,
                 "--advertise-client-urls=" + scheme + "://" + target,
-                "--listen-peer-urls=" + ports.peerUrl(),
+                "--listen-peer-urls=" + scheme + "://" + ports.peerListener(),
                 "--initial-advertise-peer-urls=" + ports.peerUrl(),
                 "--initial-cluster=" + cluster,
                 QUOTA));
@@ -70,8 +70,9 @@ public final class Server implements AutoCloseable {
         probe = serves;
     }
 
-    void limit(CpuLimit limit) {
-        builder.command().addAll(0, limit.commandPrefix());
+    /** @param prefix a command that replaces itself with the server's, which follows it */
+    void runUnder(List<String> prefix) {
+        builder.command().addAll(0, prefix);
     }
 
     /** The length of the database file, ours or etcd's. */

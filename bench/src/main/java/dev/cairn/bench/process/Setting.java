@@ -17,7 +17,15 @@ public enum Setting {
     /** Like {@link #KUBERNETES}, with one member. */
     KUBERNETES_ONE_MEMBER,
     /** Like {@link #KUBERNETES}, with a {@link CpuLimit} of {@value #MILLICORES} millicores for each member. */
-    KUBERNETES_LIMITED_CPU;
+    KUBERNETES_LIMITED_CPU,
+    /** Like {@link #KUBERNETES}, with the delays of a network disk and of members in different zones. */
+    DEPLOYED;
+
+    /** How much longer a sync takes in {@link #DEPLOYED}. */
+    public static final int SYNC_MILLIS = 3;
+
+    /** How much longer a round trip between two members takes in {@link #DEPLOYED}. */
+    public static final int TRIP_MILLIS = 1;
 
     static final int MILLICORES = 250;
 

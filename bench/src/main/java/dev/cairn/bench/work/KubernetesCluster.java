@@ -60,6 +60,14 @@ record KubernetesCluster(int nodes, int pods, int rate) {
         }
     }
 
+    /** As {@link #measure}, without the clients' preparation, in which they list all keys. */
+    Phase measureRunning(Run run, Members members, double seconds, String... further) throws IOException {
+        try (Kubeload load = load(run, members, seconds, further)) {
+            load.awaitRunning();
+            return Phase.observe(members, load);
+        }
+    }
+
     private List<String> arguments(String... further) {
         List<String> arguments = new ArrayList<>(List.of("--nodes=" + nodes, "--pods=" + pods));
         arguments.addAll(List.of(further));

@@ -7,6 +7,7 @@ import dev.cairn.bench.load.Preload;
 import dev.cairn.bench.load.Requests;
 import dev.cairn.bench.process.Channels;
 import dev.cairn.bench.process.Members;
+import dev.cairn.bench.process.Programs;
 import dev.cairn.bench.process.Server;
 import dev.cairn.bench.process.Setting;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -40,6 +41,12 @@ public final class ReplicaOffload implements Callable<Integer> {
     @Option(names = "--oracle", required = true, description = "Directory with etcd's test certificates.")
     private Path oracle = Path.of("");
 
+    @Option(
+            names = "--programs",
+            required = true,
+            description = "Directory into which the Go modules of bench are built.")
+    private Path own = Path.of("");
+
     @Parameters(arity = "0..1", description = "Length of each of the twelve rounds (default: ${DEFAULT-VALUE}).")
     private double seconds = 10;
 
@@ -61,7 +68,7 @@ public final class ReplicaOffload implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Path scratch = Path.of(System.getProperty("java.io.tmpdir"));
-        try (Members voters = Members.start(Setting.THREE_MEMBERS, ours, oracle.resolve("fixtures"), scratch);
+        try (Members voters = Members.start(Setting.THREE_MEMBERS, ours, new Programs(oracle, own), scratch);
                 Server replica = voters.addReplica(ours)) {
             Preload.keys(voters, Keys.SPACE);
             new Rounds(voters, replica, seconds).print();

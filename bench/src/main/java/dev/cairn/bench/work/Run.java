@@ -4,6 +4,7 @@ import dev.cairn.bench.load.ClosedLoop;
 import dev.cairn.bench.load.Kubeload;
 import dev.cairn.bench.load.OpenLoop;
 import dev.cairn.bench.process.Members;
+import dev.cairn.bench.process.Programs;
 import dev.cairn.bench.process.Setting;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,8 +18,7 @@ public final class Run implements AutoCloseable {
     private static final double CHUNK_SECONDS = 1;
 
     private final Path server;
-    private final Path oracle;
-    private final Path kubeload;
+    private final Programs programs;
     private final Path scratch;
     private final Plan plan;
     private final Rates.Source rates;
@@ -26,14 +26,11 @@ public final class Run implements AutoCloseable {
 
     /**
      * @param server the binary of the server
-     * @param oracle the directory of etcd's tools and certificates
-     * @param kubeload the program that {@code bench/kubeload} builds
      * @param scratch the parent of all data directories
      */
-    public Run(Path server, Path oracle, Path kubeload, Path scratch, Plan plan, Rates.Source rates) {
+    public Run(Path server, Programs programs, Path scratch, Plan plan, Rates.Source rates) {
         this.server = server;
-        this.oracle = oracle;
-        this.kubeload = kubeload;
+        this.programs = programs;
         this.scratch = scratch;
         this.plan = plan;
         this.rates = rates;
@@ -77,15 +74,15 @@ public final class Run implements AutoCloseable {
     }
 
     Members start(Setting setting) throws IOException {
-        return Members.start(setting, server, oracle.resolve("fixtures"), scratch);
+        return Members.start(setting, server, programs, scratch);
     }
 
     Kubeload kubeload(Members members, List<String> load) throws IOException {
-        return new Kubeload(kubeload, members.reach(), load);
+        return new Kubeload(programs.kubeload(), members.reach(), load);
     }
 
     Path tool() {
-        return oracle.resolve("benchmark");
+        return programs.benchmark();
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.cairn.bench.work;
 
-import dev.cairn.bench.load.Kubeload;
 import dev.cairn.bench.process.Members;
 import dev.cairn.bench.process.Setting;
 import java.io.IOException;
@@ -26,7 +25,7 @@ record UpdatesAndLists(Heading heading) implements Workload {
     private static final double LISTS_SECONDS = 8;
 
     static Target[] allTargets() {
-        return new Target[] {Target.ratio(UPDATE_CPU, 0.85), Target.ratio(LIST_CPU, 0.8)};
+        return new Target[] {Target.ratio(UPDATE_CPU, 0.7), Target.ratio(LIST_CPU, 0.8)};
     }
 
     @Override
@@ -54,21 +53,13 @@ record UpdatesAndLists(Heading heading) implements Workload {
             saturating.measure(run, started, WARM_UP_SECONDS / share);
         });
         // The lists go first, because what remains of the warm-up's last compaction is a smaller share of their CPU.
-        Phase lists = observe(members, steady.load(run, members, LISTS_SECONDS / share, "--lists-only"));
-        Phase updates = observe(members, steady.load(run, members, UPDATES_SECONDS / share, "--list-pause=0"));
+        Phase lists = steady.measureRunning(run, members, LISTS_SECONDS / share, "--lists-only");
+        Phase updates = steady.measureRunning(run, members, UPDATES_SECONDS / share, "--list-pause=0");
         return new Sample()
                 .add(UPDATE_CPU, updates.cpuMillisPer("updates"))
                 .add(Figures.P50.in(UPDATES), updates.clients().get("p50"))
                 .add(Figures.P99.in(UPDATES), updates.clients().get("p99"))
                 .add(LIST_CPU, lists.cpuMillisPer("lists"))
                 .add(Phase.LIST.in(LISTS), lists.clients().get("list_p50"));
-    }
-
-    /** Leaves out the clients' preparation, in which they list all keys. Closes the load. */
-    private static Phase observe(Members members, Kubeload load) throws IOException {
-        try (load) {
-            load.awaitRunning();
-            return Phase.observe(members, load);
-        }
     }
 }

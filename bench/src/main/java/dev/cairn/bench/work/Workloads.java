@@ -19,11 +19,14 @@ public final class Workloads {
 
     /** In the order of the table. */
     private static final List<Workload> HEADLINE = List.of(
+            new Deployed(Heading.of("Kubernetes, as deployed", Group.KUBERNETES, Deployed.allTargets())),
             new UpdatesAndLists(
                     Heading.of("Kubernetes, updates and lists", Group.KUBERNETES, UpdatesAndLists.allTargets())),
             new OrdinaryLoad(Heading.of("Kubernetes, after ten minutes", Group.KUBERNETES, OrdinaryLoad.allTargets())),
             new ColdStart(Heading.of("Kubernetes, cold start", Group.KUBERNETES, ColdStart.allTargets())),
             new KubernetesLoad(Heading.of("Kubernetes", Group.KUBERNETES, KubernetesLoad.allTargets())),
+            new RestartedMember(
+                    Heading.of("a restarted follower's first 15 s", Group.RESTART, Target.ratio(Figures.P99, 1.5))),
             new LimitedRestart(
                     Heading.of("rolling restart with 250 millicores", Group.RESTART, LimitedRestart.allTargets())),
             new HighestRate(
@@ -102,7 +105,7 @@ public final class Workloads {
 
     private Workloads() {}
 
-    /** The workloads that run by default and are published. Three pairs of them take about 100 minutes. */
+    /** The workloads that run by default and are published. Three pairs of them take about two hours. */
     public static List<Workload> headline() {
         return HEADLINE;
     }

@@ -35,11 +35,11 @@ class WorkloadsTest {
     }
 
     @Test
-    void shouldPlanLessThanAHundredMinutesForThreePairsOfThePublishedWorkloads() {
+    void shouldPlanLessThanTwoHoursForThreePairsOfThePublishedWorkloads() {
         double seconds = Workloads.headline().stream()
                 .mapToDouble(workload -> 2 * (workload.fillSeconds(WHOLE) + 3 * workload.seconds(WHOLE)))
                 .sum();
-        assertThat(seconds).isLessThan(100 * 60);
+        assertThat(seconds).isLessThan(120 * 60);
     }
 
     @Test
