@@ -96,6 +96,11 @@ public final class Main implements Runnable {
 
     public static void main(String[] commandLine) {
         String[] arguments = ProcessName.adopt("etcdutl", commandLine);
+        if (List.of(arguments).equals(List.of("version"))) {
+            // Scripts and probes ask for it, and loading the parser would take most of their time.
+            Version.OF_ETCD.forEach(System.out::println);
+            return;
+        }
         StartConfigurator.ownProcess();
         // gRPC would print each failed lookup through the JDK's logging. The commands report failures themselves.
         LogManager.getLogManager().reset();
