@@ -10,12 +10,14 @@ import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
 import javax.crypto.Cipher;
+import javax.crypto.KeyAgreement;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offers two parts of the Amazon Corretto Crypto Provider to the JDK's TLS: AES-GCM, and signing with the keys that
- * {@link #adopt} has returned. The JDK still parses all keys and verifies all signatures, so the library has no say in
- * what is accepted. Only the distribution contains the library, which is therefore loaded by name. Thread-safe.
+ * Offers three parts of the Amazon Corretto Crypto Provider to the JDK's TLS: AES-GCM, the key exchange on the NIST
+ * curves, and signing with the keys that {@link #adopt} has returned. The JDK still parses all certificates and verifies
+ * all signatures, so the library has no say in who is accepted. Only the distribution contains the library, which is
+ * therefore loaded by name. Thread-safe.
  *
  * <p>The JDK chooses the provider of a {@link java.security.Signature} at the first call. Code that uses RSASSA-PSS
  * must set the key before the parameters, or it gets this provider for any key.
@@ -40,11 +42,19 @@ final class NativeCiphers extends Provider {
     private final Provider library;
 
     private NativeCiphers(Provider library) {
-        super("CairnNative", "1", "AES-GCM and the signatures of TLS handshakes in native code");
+        super("CairnNative", "1", "AES-GCM, and the key exchange and signatures of TLS handshakes in native code");
         this.library = library;
         putService(new Encryption());
+        // Go 1.27 offers P-384 to a server without ML-KEM. With the JDK's code, that takes most of a handshake.
+        putService(new Borrowed(library.getService("KeyPairGenerator", "EC")));
+        putService(new Borrowed(library.getService("KeyAgreement", "ECDH")) {
+            @Override
+            public Object newInstance(@Nullable Object parameter) throws NoSuchAlgorithmException {
+                return new TlsKeyAgreement(KeyAgreement.getInstance("ECDH", library));
+            }
+        });
         for (String algorithm : SIGNATURES) {
-            putService(new Signing(library.getService("Signature", algorithm)));
+            putService(new Borrowed(library.getService("Signature", algorithm)));
         }
     }
 
@@ -107,10 +117,11 @@ final class NativeCiphers extends Provider {
         }
     }
 
-    private final class Signing extends Service {
+    /** A service of the library, for its own private keys only. */
+    private class Borrowed extends Service {
         private final Service original;
 
-        Signing(Service original) {
+        Borrowed(Service original) {
             super(NativeCiphers.this, original.getType(), original.getAlgorithm(), original.getClassName(), null, null);
             this.original = original;
         }

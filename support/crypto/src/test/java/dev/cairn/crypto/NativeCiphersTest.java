@@ -6,19 +6,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.testing.tls.KeyFiles;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.Provider;
+import java.security.PublicKey;
 import java.security.Security;
 import java.security.Signature;
+import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPrivateKey;
+import java.security.spec.ECGenParameterSpec;
+import java.security.spec.ECPoint;
+import java.security.spec.ECPublicKeySpec;
 import java.security.spec.RSAPrivateKeySpec;
 import java.util.List;
 import java.util.Random;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
+import javax.crypto.KeyAgreement;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
@@ -87,6 +94,30 @@ class NativeCiphersTest {
         Signature verifier = Signature.getInstance(algorithm);
         verifier.initVerify(pair.getPublic());
         assertThat(verifier.verify(signer.sign())).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"secp256r1", "secp384r1", "secp521r1"})
+    void shouldAgreeOnTheSecretOfTheJdkAndRefuseAPointOffTheCurve(String curve) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", ciphers);
+        generator.initialize(new ECGenParameterSpec(curve));
+        KeyPair own = generator.generateKeyPair();
+        KeyPair peer = KeyFiles.ec(curve);
+        KeyAgreement jdk = KeyAgreement.getInstance("ECDH");
+        jdk.init(peer.getPrivate());
+        jdk.doPhase(own.getPublic(), true);
+
+        KeyAgreement agreement = KeyAgreement.getInstance("ECDH", ciphers);
+        agreement.init(own.getPrivate());
+        agreement.doPhase(peer.getPublic(), true);
+        assertThat(agreement.generateSecret("Generic").getEncoded()).isEqualTo(jdk.generateSecret());
+
+        ECPublicKey valid = (ECPublicKey) peer.getPublic();
+        ECPoint beside =
+                new ECPoint(valid.getW().getAffineX(), valid.getW().getAffineY().flipBit(0));
+        PublicKey invalid = KeyFactory.getInstance("EC").generatePublic(new ECPublicKeySpec(beside, valid.getParams()));
+        agreement.init(own.getPrivate());
+        assertThatThrownBy(() -> agreement.doPhase(invalid, true)).isInstanceOf(InvalidKeyException.class);
     }
 
     @Test
