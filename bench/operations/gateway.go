@@ -74,7 +74,9 @@ type gatewayStream struct {
 
 func (s *gatewayStream) SendMsg(request any) error {
 	body, err := s.open(request)
-	s.lines = json.NewDecoder(body)
+	if err == nil {
+		s.lines = json.NewDecoder(body)
+	}
 	return err
 }
 
