@@ -7,6 +7,7 @@ import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.LeaseAttachments;
 import dev.cairn.mvcc.LeasedKey;
 import dev.cairn.mvcc.LeasedKeyLookup;
+import dev.cairn.mvcc.StoreLimits;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
 import java.util.ArrayList;
@@ -545,6 +546,11 @@ public final class Lessor implements LeaseAttachments {
      * attaching its keys: use {@link #whenAttached} to learn when to ask again.
      */
     public @Nullable List<ByteString> attachedKeys(long id) {
+        return attachedKeys(id, () -> {});
+    }
+
+    /** @param endSlice runs after each slice of some thousand steps. It may block, but must not use the store */
+    public @Nullable List<ByteString> attachedKeys(long id, Runnable endSlice) {
         while (true) {
             LeasedKeyLookup store = lookup;
             // Read first: no compaction up to this revision removes a version that is attached afterwards.
@@ -560,11 +566,17 @@ public final class Lessor implements LeaseAttachments {
             }
             List<ByteString> stored = held.revisions().isEmpty()
                     ? List.of()
-                    : Objects.requireNonNull(lookup).keysAt(id, held.revisions(), compacted);
+                    : Objects.requireNonNull(lookup).keysAt(id, held.revisions(), compacted, endSlice);
             if (stored != null) {
                 List<ByteString> keys = new ArrayList<>(held.keys());
                 keys.addAll(stored);
-                keys.sort(KeyRange.KEY_ORDER);
+                int[] comparisons = {0};
+                keys.sort((one, other) -> {
+                    if (++comparisons[0] % StoreLimits.DEFAULT.sliceEntries() == 0) {
+                        endSlice.run();
+                    }
+                    return KeyRange.KEY_ORDER.compare(one, other);
+                });
                 return keys;
             }
         }

@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,6 +89,15 @@ class LessorWithStoreTest {
         }
         revokeAndGrant(1);
         assertThat(store.keys()).isEqualTo(29);
+    }
+
+    @Test
+    void shouldEndSlicesWhileItListsManyKeys() throws Exception {
+        put(0, 10_000, 1, 0);
+        AtomicInteger slices = new AtomicInteger();
+
+        assertThat(lessor.attachedKeys(1, slices::incrementAndGet)).isEqualTo(keysOf(1));
+        assertThat(slices).hasValueGreaterThanOrEqualTo(4);
     }
 
     @Test

@@ -17,7 +17,7 @@ public interface LeasedKeyLookup {
      * @throws DamagedStoreException when a revision is missing or names another lease
      */
     @Nullable
-    List<ByteString> keysAt(long lease, List<Revision> revisions, long compacted);
+    List<ByteString> keysAt(long lease, List<Revision> revisions, long compacted, Runnable endSlice);
 
     /** The lease that the newest version of the key names; 0 for none. */
     long leaseOf(ByteString key);

@@ -29,8 +29,8 @@ public final class LeasedKeyReader implements LeasedKeyLookup {
     }
 
     @Override
-    public @Nullable List<ByteString> keysAt(long lease, List<Revision> revisions, long compacted) {
-        try (ReadView view = state.open().slicedBy(state.overlay().isEntryOwner() ? onEntryStep : ReadView.UNSLICED)) {
+    public @Nullable List<ByteString> keysAt(long lease, List<Revision> revisions, long compacted, Runnable endSlice) {
+        try (ReadView view = state.open().slicedBy(state.overlay().isEntryOwner() ? onEntryStep : endSlice)) {
             if (state.compacted() != compacted) {
                 return null;
             }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.TimeToLive;
+import dev.cairn.member.thread.FairReads;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import java.util.List;
@@ -39,7 +40,8 @@ public final class TimeToLives {
     public static LeaseTimeToLiveResponse.@Nullable Builder lookUp(Lessor lessor, LeaseTimeToLiveRequest request)
             throws LeaseException {
         TimeToLive left = lessor.timeToLive(request.getID(), System.nanoTime());
-        List<ByteString> keys = request.getKeys() ? lessor.attachedKeys(request.getID()) : List.of();
+        List<ByteString> keys =
+                request.getKeys() ? lessor.attachedKeys(request.getID(), FairReads::endSliceIfReader) : List.of();
         return keys == null
                 ? null
                 : LeaseTimeToLiveResponse.newBuilder()

@@ -38,6 +38,9 @@ public final class FairReads implements Executor, QueueView {
     /** The clocks of idle connections are forgotten when there are more of them than this. */
     private static final int IDLE_MAX = 4096;
 
+    /** The executor whose turn the thread has. */
+    private static final ThreadLocal<@Nullable FairReads> CURRENT = new ThreadLocal<>();
+
     /** The reads of one connection. Guarded by the lock; its clock and number change only while it is not ready. */
     private static final class Lane {
         final ArrayDeque<Runnable> waiting = new ArrayDeque<>(2);
@@ -141,6 +144,14 @@ public final class FairReads implements Executor, QueueView {
         turns.await();
     }
 
+    /** As {@link #endSlice}, for a read that also runs on other threads, where this does nothing. */
+    public static void endSliceIfReader() {
+        FairReads readers = CURRENT.get();
+        if (readers != null) {
+            readers.endSlice();
+        }
+    }
+
     /** Rejects further reads. Those that were accepted still run. */
     public void shutdown() {
         pool.shutdown();
@@ -204,11 +215,13 @@ public final class FairReads implements Executor, QueueView {
         turns.await();
         long begun = clock.nanos();
         try {
+            CURRENT.set(this);
             read.run();
         } catch (RuntimeException | Error e) {
             // The thread must go on: other reads may be waiting for it.
             Thread.currentThread().getUncaughtExceptionHandler().uncaughtException(Thread.currentThread(), e);
         } finally {
+            CURRENT.remove();
             turns.end();
         }
         finished(lane, clock.nanos() - begun);
