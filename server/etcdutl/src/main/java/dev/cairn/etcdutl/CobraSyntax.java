@@ -11,6 +11,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * Reads a command line as Cobra does, the library of etcd's tools, and rewrites it in one form that picocli cannot
@@ -180,16 +181,24 @@ final class CobraSyntax {
     /** Reads a number of one of etcd's flags, which may have a base prefix and underscores. */
     static final class Signed implements ITypeConverter<Long> {
         @Override
-        public Long convert(String text) throws ConfigException {
-            return GoSyntax.signed(text);
+        public Long convert(String text) {
+            try {
+                return GoSyntax.signed(text);
+            } catch (ConfigException e) {
+                throw new TypeConversionException(GoText.quote(text) + ": " + e.getMessage());
+            }
         }
     }
 
     /** Like {@link Signed}, without a sign. */
     static final class Unsigned implements ITypeConverter<Long> {
         @Override
-        public Long convert(String text) throws ConfigException {
-            return GoSyntax.unsigned(text);
+        public Long convert(String text) {
+            try {
+                return GoSyntax.unsigned(text);
+            } catch (ConfigException e) {
+                throw new TypeConversionException(GoText.quote(text) + ": " + e.getMessage());
+            }
         }
     }
 }
