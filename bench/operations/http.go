@@ -101,6 +101,8 @@ func proxy() {
 			w := s.watch(list(n/10, func(int) *pb.WatchCreateRequest { return &pb.WatchCreateRequest{Key: []byte("/fan")} })...)
 			defer w.close()
 			w.responses(n / 10)
+			// etcd's proxy confirms a watcher before it watches the member, and would miss the first events.
+			s.settle()
 			for range 20 {
 				member.put([]byte("/fan"), text(1, 256))
 			}

@@ -29,10 +29,18 @@ func modBelow(key, end []byte) *pb.Compare {
 func ranges() {
 	p := startPair(nil)
 	for _, n := range sizes(5_000) {
+		// All revisions have as many keys, in whichever order they are written.
+		n -= n % 100
 		prefix := fmt.Sprintf("/r%d/", n)
-		first := p[etcd].revision()
+		// The servers get different numbers of writes, so each has its own revisions.
+		var first [2]int64
+		p.each(func(s *server) { first[s.kind] = s.revision() })
 		p.fill(prefix, n, 256)
-		last := p[etcd].revision()
+		after := func(revisions int, change func(*pb.RangeRequest, int64)) func(*server) int {
+			return func(s *server) int {
+				return changed(prefix, func(r *pb.RangeRequest) { change(r, first[s.kind]+int64(revisions)) })(s)
+			}
+		}
 		p.read("sort by mod, limit 10", n, sorted(prefix, pb.RangeRequest_MOD, pb.RangeRequest_DESCEND, 10))
 		p.read("sort by create, limit 1", n, sorted(prefix, pb.RangeRequest_CREATE, pb.RangeRequest_ASCEND, 1))
 		p.read("last key (descending, limit 1)", n, sorted(prefix, pb.RangeRequest_KEY, pb.RangeRequest_DESCEND, 1))
@@ -40,13 +48,13 @@ func ranges() {
 		p.read("sort by mod, all", n, sorted(prefix, pb.RangeRequest_MOD, pb.RangeRequest_DESCEND, 0))
 		p.read("sort by value, all", n, sorted(prefix, pb.RangeRequest_VALUE, pb.RangeRequest_ASCEND, 0))
 		p.read("count only", n, changed(prefix, func(r *pb.RangeRequest) { r.CountOnly = true }))
-		p.read("count only, old revision", n, changed(prefix, func(r *pb.RangeRequest) { r.CountOnly, r.Revision = true, (first+last)/2 }))
+		p.read("count only, old revision", n, after(n/200, func(r *pb.RangeRequest, at int64) { r.CountOnly, r.Revision = true, at }))
+		p.read("keys only", n, changed(prefix, func(r *pb.RangeRequest) { r.KeysOnly = true }))
+		p.read("min_mod_revision", n, after(n/100, func(r *pb.RangeRequest, at int64) { r.MinModRevision = at }))
+		p.read("max_create_revision", n, after(1, func(r *pb.RangeRequest, at int64) { r.MaxCreateRevision = at }))
 		p.write("put, then count only", n, 0, func(s *server) int {
 			return s.put(key(prefix, n/2), text(n/2, 256)) + changed(prefix, func(r *pb.RangeRequest) { r.CountOnly = true })(s)
 		})
-		p.read("keys only", n, changed(prefix, func(r *pb.RangeRequest) { r.KeysOnly = true }))
-		p.read("min_mod_revision", n, changed(prefix, func(r *pb.RangeRequest) { r.MinModRevision = last }))
-		p.read("max_create_revision", n, changed(prefix, func(r *pb.RangeRequest) { r.MaxCreateRevision = first + 1 }))
 		p.read("txn: compare of a range", n, commit(&pb.TxnRequest{Compare: []*pb.Compare{modBelow([]byte(prefix), prefixEnd(prefix))}}))
 		p.each(func(s *server) { s.clear(prefix, false) })
 		p.fill(prefix+"z", 1, 256)

@@ -96,6 +96,11 @@ func (p pair) time(o op) {
 
 // run calls the operation until the server has used that much CPU, and returns the cost of one call.
 func (o op) run(s *server, budget time.Duration) (total cost, answer int) {
+	defer func() {
+		if failure := recover(); failure != nil {
+			panic(fmt.Sprint(names[s.kind], ": ", failure))
+		}
+	}()
 	calls, limit, end := 0, cmp.Or(o.calls, 100_000), time.Now().Add(5*budget+time.Second/2)
 	more := func(used cost) bool {
 		return calls == 0 || calls < limit && used.CPU+used.JIT*btof(budget == *warmUp) < budget.Seconds() && time.Now().Before(end)
