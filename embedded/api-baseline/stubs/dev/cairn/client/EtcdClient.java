@@ -6,6 +6,8 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 public interface EtcdClient extends AutoCloseable {
@@ -53,4 +55,7 @@ public interface EtcdClient extends AutoCloseable {
     EtcdAdmin admin();
     ClientStatistics statistics();
     EtcdClient withExecutor(Executor executor);
+    default KeyValue update(String key, Function<Optional<String>, String> change) { throw new Error(); }
+    KeyValue updateBytes(String key, Function<Optional<byte[]>, byte[]> change);
+    EtcdClient as(Supplier<Credentials> credentials);
 }

@@ -14,4 +14,5 @@ public interface KeyCache extends AutoCloseable {
     void close();
     record Update(View view, List<Event> events) {}
     Watch<Update> updates();
+    View viewSince(long revision);
 }

@@ -9,4 +9,5 @@ public record Page(List<KeyValue> keyValues, long revision, long count, Optional
     public Map<String, String> toMap() { throw new Error(); }
     public static Page partial(List<KeyValue> keyValues, long revision, long count, Query next) { throw new Error(); }
     public boolean isPartial() { throw new Error(); }
+    public List<KeyValue> keyValuesSoFar() { throw new Error(); }
 }

@@ -1,5 +1,7 @@
 package dev.cairn.embedded;
 
+import dev.cairn.client.Credentials;
+import java.util.function.Supplier;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.time.Duration;
@@ -43,6 +45,7 @@ public final class EtcdNode implements AutoCloseable {
         public Builder clientUri(URI uri) { throw new Error(); }
         public Builder peerTls(Path certificate, Path key, Path authority) { throw new Error(); }
         public Builder clientTls(Path certificate, Path key, Path authority) { throw new Error(); }
+        public Builder credentials(Supplier<Credentials> credentials) { throw new Error(); }
         public Builder user(String name, String password) { throw new Error(); }
         public Builder memoryBudget(long bytes) { throw new Error(); }
         public Builder quota(long bytes) { throw new Error(); }

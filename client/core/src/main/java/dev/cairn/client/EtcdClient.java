@@ -1,5 +1,6 @@
 package dev.cairn.client;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -7,6 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -45,7 +48,7 @@ public interface EtcdClient extends AutoCloseable {
      * Reads the keys of the query at one revision: all of them, or one page if it has a limit.
      *
      * <p>If all keys do not fit into a quarter of the memory budget or into the timeout, the result is {@linkplain
-     * Page#isPartial partial}: a warning is logged, and {@link Page#toMap} throws. Use {@link #scan} for ranges of any
+     * Page#isPartial partial}: {@link Page#keyValues} and {@link Page#toMap} then throw. Use {@link #scan} for ranges of any
      * size.
      */
     Page get(Query query);
@@ -90,6 +93,29 @@ public interface EtcdClient extends AutoCloseable {
     /** Runs the put, and returns the revision of the write. */
     long put(Op.Put put);
 
+    /** Changes a text like {@link #updateBytes}. */
+    default KeyValue update(String key, Function<Optional<String>, String> change) {
+        Objects.requireNonNull(change, "change");
+        return updateBytes(
+                key,
+                old -> change.apply(old.map(bytes -> new String(bytes, StandardCharsets.UTF_8)))
+                        .getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Replaces the value of a key by a function of it, atomically and exactly once, and returns the version that was
+     * written. The key keeps its lease. If somebody else writes the key in between, the call pauses and begins again, so
+     * the function may run several times. It runs on this thread, and gets nothing if the key does not exist. What it
+     * throws ends the call.
+     *
+     * <p>To find out what became of a write whose response is lost, the call keeps a receipt while it runs. The user must
+     * be allowed to read and write the keys under {@code "/cairn/receipts/" + key + "/"}.
+     *
+     * @throws EtcdException {@code OUTCOME_UNKNOWN} only if a response was lost and the call could not finish. After any
+     *     other reason, nothing was written
+     */
+    KeyValue updateBytes(String key, Function<Optional<byte[]>, byte[]> change);
+
     /** Deletes a key, and returns whether it existed. */
     default boolean delete(String key) {
         return delete(KeyRange.key(key)) > 0;
@@ -126,7 +152,8 @@ public interface EtcdClient extends AutoCloseable {
      * Reports the result of the query now, and again after its keys have changed. Changes that come faster than they
      * are taken are reported together, and a compaction does no harm. The keys are followed in memory, as by
      * {@link #cache}. An item has all of them, unless the query has a limit; if they exceed a quarter of the memory
-     * budget, the watch ends as {@code TOO_LARGE}. Does not block.
+     * budget, the watch ends as {@code TOO_LARGE}. If the cluster refuses it after its first item, as after a changed
+     * password, it logs a warning and keeps trying. Does not block.
      */
     Watch<Page> observe(Query query);
 
@@ -145,7 +172,7 @@ public interface EtcdClient extends AutoCloseable {
     /**
      * Writes a key that lasts as long as this client, such as the registration of a service. The key has a lease with
      * the {@linkplain #withSessionTtl session's TTL}. It is written again when the lease was lost, as after an outage,
-     * and when somebody deletes it. Returns after the first write.
+     * and when somebody deletes it. If somebody edits it, it keeps that value and gets its lease back. Returns after the first write.
      */
     KeptKey keep(String key, String value);
 
@@ -229,6 +256,9 @@ public interface EtcdClient extends AutoCloseable {
 
     /** Returns a client that logs in as this user whenever that is needed. Keep it: each login checks the password. */
     EtcdClient as(String user, String password);
+
+    /** Returns a client that asks for its user before each login, so that the password can change while it runs. */
+    EtcdClient as(Supplier<Credentials> credentials);
 
     /** Returns a client whose calls give up after this time. The default is 10 seconds. */
     EtcdClient withTimeout(Duration timeout);

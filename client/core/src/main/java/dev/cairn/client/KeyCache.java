@@ -33,6 +33,15 @@ public interface KeyCache extends AutoCloseable {
     View view();
 
     /**
+     * Waits for a view at this revision or a later one, so that a program reads its own writes:
+     * {@code cache.viewSince(client.put(key, value))}. For a write outside the cache's prefix, the member is asked for
+     * its progress, which etcd's gRPC proxy does not report.
+     *
+     * @throws EtcdException as {@link #view} does, and {@code UNAVAILABLE} after the client's timeout
+     */
+    View viewSince(long revision);
+
+    /**
      * A view, and how it differs from that of the previous update.
      *
      * @param events one event for each key that differs, in the order of the keys. {@link Event#previous} is the

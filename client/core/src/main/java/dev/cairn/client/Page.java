@@ -34,6 +34,28 @@ public record Page(List<KeyValue> keyValues, long revision, long count, Optional
         return keyValues instanceof PartialList;
     }
 
+    /**
+     * Returns the keys of this page.
+     *
+     * @throws EtcdException {@code TOO_LARGE} if the page is {@linkplain #isPartial partial}
+     */
+    @Override
+    public List<KeyValue> keyValues() {
+        if (isPartial()) {
+            throw new EtcdException(
+                    EtcdException.Reason.TOO_LARGE,
+                    "only " + keyValues.size() + " of " + count
+                            + " keys could be read within the memory budget and the timeout;"
+                            + " use scan(), or give the query a limit() and follow next()");
+        }
+        return keyValues;
+    }
+
+    /** Returns the keys of this page, even if it is {@linkplain #isPartial partial}. */
+    public List<KeyValue> keyValuesSoFar() {
+        return keyValues;
+    }
+
     /** Returns the first key of this page. */
     public Optional<KeyValue> first() {
         return keyValues.isEmpty() ? Optional.empty() : Optional.of(keyValues.get(0));
@@ -45,15 +67,8 @@ public record Page(List<KeyValue> keyValues, long revision, long count, Optional
      * @throws EtcdException {@code TOO_LARGE} if the page is {@linkplain #isPartial partial}
      */
     public Map<String, String> toMap() {
-        if (isPartial()) {
-            throw new EtcdException(
-                    EtcdException.Reason.TOO_LARGE,
-                    "only " + keyValues.size() + " of " + count
-                            + " keys could be read within the memory budget and the timeout;"
-                            + " use scan(), or give the query a limit() and follow next()");
-        }
         Map<String, String> values = new LinkedHashMap<>();
-        keyValues.forEach(each -> values.put(each.key(), each.value()));
+        keyValues().forEach(each -> values.put(each.key(), each.value()));
         return Collections.unmodifiableMap(values);
     }
 

@@ -70,7 +70,10 @@ public record Query(KeyRange keys, long revision, int limit, Set<Option> options
         return with(Option.KEYS_ONLY);
     }
 
-    /** Reads only the key that was created first, such as the head of a queue. */
+    /**
+     * Reads the keys that were created first, in that order, such as the head of a queue. Without a {@link #limit}, that
+     * is one key. The page has no {@link Page#next}.
+     */
     public Query oldest() {
         return with(Option.OLDEST);
     }

@@ -1,5 +1,7 @@
 package dev.cairn.clientcore;
 
+import dev.cairn.client.EtcdException;
+
 /**
  * Work that the application waits for or relies on, so that it must be told when the work ends. Confined to the client
  * thread.
@@ -12,4 +14,9 @@ interface Activity {
      * a step has thrown.
      */
     void abort();
+
+    /** The heap was full, so a step may be half done. An activity that is to last begins again, and any other ends. */
+    default void restart(EtcdException cause) {
+        abort();
+    }
 }

@@ -62,7 +62,7 @@ final class ApiMessages {
         if (query.options().contains(Query.Option.OLDEST)) {
             request.setSortTarget(RangeRequest.SortTarget.CREATE)
                     .setSortOrder(RangeRequest.SortOrder.ASCEND)
-                    .setLimit(1);
+                    .setLimit(hasDefaultLimit(query) ? 1 : query.limit());
         }
         return request.build();
     }
@@ -198,10 +198,11 @@ final class ApiMessages {
      */
     static Optional<Query> nextPage(Page page, long bytesMax) {
         return page.next().map(rest -> {
-            long bytes = page.keyValues().stream()
+            long bytes = page.keyValuesSoFar().stream()
                     .mapToLong(each -> each.key().length() + each.valueSize())
                     .sum();
-            long fitting = Math.min(PAGE_BYTES, bytesMax / 4) * page.keyValues().size() / Math.max(1, bytes);
+            long fitting =
+                    Math.min(PAGE_BYTES, bytesMax / 4) * page.keyValuesSoFar().size() / Math.max(1, bytes);
             return rest.limit((int) Math.max(1, Math.min(PAGE_KEYS_MAX, fitting)));
         });
     }

@@ -115,7 +115,7 @@ public final class BlockingClient implements EtcdClient {
                         throw Errors.clusterReplaced();
                     }
                     generation = OptionalInt.of(current);
-                    page = read.keyValues().iterator();
+                    page = read.keyValuesSoFar().iterator();
                     rest = ApiMessages.hasDefaultLimit(query)
                             ? ApiMessages.nextPage(read, caller.connection().bytesMax)
                             : read.next();
@@ -149,6 +149,11 @@ public final class BlockingClient implements EtcdClient {
     @Override
     public long put(Op.Put put) {
         return operations.put(put).await();
+    }
+
+    @Override
+    public KeyValue updateBytes(String key, Function<Optional<byte[]>, byte[]> change) {
+        return new AtomicUpdate(this, key, change).run();
     }
 
     @Override
@@ -304,7 +309,7 @@ public final class BlockingClient implements EtcdClient {
         return derive(caller.withLogin(Login.of(user, password)));
     }
 
-    /** Returns a client that asks for its user before each login. */
+    @Override
     public BlockingClient as(Supplier<Credentials> credentials) {
         return derive(caller.withLogin(Login.of(credentials)));
     }

@@ -12,16 +12,22 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Shows a {@link Mirror} to the application. The methods of {@link KeyCache} are for any thread. */
 final class Cache extends BackgroundActivity implements KeyCache {
+    /** The event of a write usually comes at once. Only after this time is the member asked for its progress. */
+    private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private final ClientContext caller;
     private final KeyRange keys;
     private final ClientThread.Timer pause;
     private final Mirror mirror;
     private final Set<Feed> feeds = new LinkedHashSet<>();
+    private final Set<Wait> waits = new LinkedHashSet<>();
+    private final ClientThread.Timer progress;
     private final AsyncOperation<KeyCache> firstLoad = new FirstLoad();
     private volatile @Nullable View view;
     private volatile @Nullable EtcdException end;
@@ -35,6 +41,9 @@ final class Cache extends BackgroundActivity implements KeyCache {
         this.mirror = new Mirror(caller, Query.of(keys), this::changed, this::failed);
         this.caller = caller;
         this.pause = connection.thread.newTimer(mirror::start);
+        this.progress = connection.thread.newTimer(this::requestProgress);
+        mirror.onQuiet(revision ->
+                endWaits(new View(revision, Objects.requireNonNull(view).keyValues())));
     }
 
     /** Returns the first load of the keys. Its failure goes to the caller, and its success starts the cache. */
@@ -53,6 +62,22 @@ final class Cache extends BackgroundActivity implements KeyCache {
         for (Feed feed : List.copyOf(feeds)) {
             feed.unseen.note(latest, events);
             feed.serve();
+        }
+        endWaits(latest);
+    }
+
+    private void endWaits(View reached) {
+        for (Wait wait : List.copyOf(waits)) {
+            if (wait.revision <= reached.revision()) {
+                wait.succeed(reached);
+            }
+        }
+    }
+
+    private void requestProgress() {
+        if (!waits.isEmpty()) {
+            mirror.requestProgress();
+            progress.set(PROGRESS_NANOS);
         }
     }
 
@@ -79,8 +104,15 @@ final class Cache extends BackgroundActivity implements KeyCache {
         pause.cancel();
         mirror.close();
         List.copyOf(feeds).forEach(Feed::serve);
+        List.copyOf(waits).forEach(wait -> wait.fail(Objects.requireNonNull(end)));
         announceEnd();
         connection.forget(this);
+    }
+
+    @Override
+    public void restart(EtcdException cause) {
+        mirror.stop();
+        failed(cause);
     }
 
     private void markClosed() {
@@ -96,6 +128,12 @@ final class Cache extends BackgroundActivity implements KeyCache {
             throw new EtcdException(cause.reason(), String.valueOf(cause.getMessage()));
         }
         return Objects.requireNonNull(view);
+    }
+
+    @Override
+    public View viewSince(long revision) {
+        View latest = view();
+        return latest.revision() >= revision ? latest : new TimedOperation<>(caller, new Wait(revision)).await();
     }
 
     @Override
@@ -125,6 +163,40 @@ final class Cache extends BackgroundActivity implements KeyCache {
             if (view == null) {
                 mirror.close();
             }
+        }
+    }
+
+    private final class Wait extends AsyncOperation<View> {
+        private final long revision;
+
+        Wait(long revision) {
+            this.revision = revision;
+        }
+
+        @Override
+        void begin() {
+            View latest = Objects.requireNonNull(view);
+            EtcdException cause = end;
+            if (cause != null) {
+                fail(cause);
+            } else if (latest.revision() >= revision) {
+                succeed(latest);
+            } else {
+                waits.add(this);
+                if (!progress.isSet()) {
+                    progress.set(PROGRESS_NANOS);
+                }
+            }
+        }
+
+        @Override
+        EtcdException unfinished(Reason reason, String why) {
+            return new EtcdException(reason, why + ": the cache of " + keys + " has not reached revision " + revision);
+        }
+
+        @Override
+        void cleanUp() {
+            waits.remove(this);
         }
     }
 

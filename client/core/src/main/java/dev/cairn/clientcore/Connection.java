@@ -1,7 +1,10 @@
 package dev.cairn.clientcore;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Lease;
+import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.clientcore.port.EndpointChooser;
 import dev.cairn.clientcore.statistics.Counters;
 import dev.cairn.threads.OutOfMemory;
@@ -11,6 +14,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -211,19 +215,24 @@ public final class Connection {
         }
         Throwable before = failure;
         failure = cause;
+        // Any other failure is a fault of the client, which would return. A member in the process ends with its client.
+        boolean passes = cause instanceof OutOfMemoryError && endpoints.isRemote() && !closed;
         try {
-            abortAll();
+            EtcdException full = new EtcdException(Reason.UNAVAILABLE, "the heap was full");
+            endAll(passes ? activity -> activity.restart(full) : Activity::abort);
         } finally {
             failure = before;
         }
-        callbacks.runNow(() -> LOG.error("the client has failed; its calls, watches and locks have ended", cause));
+        String rest = passes ? ", but its kept keys, caches and quorum listeners go on" : "";
+        callbacks.runNow(
+                () -> LOG.error("the client has failed; its calls, watches and locks have ended{}", rest, cause));
     }
 
     /** Aborts all activities in one task, so that no contender wins a lock that another contender gives up here. */
-    private void abortAll() {
+    private void endAll(Consumer<Activity> end) {
         for (Activity activity : List.copyOf(activities.keySet())) {
             try {
-                activity.abort();
+                end.accept(activity);
             } catch (RuntimeException | LinkageError e) {
                 // The other activities must still be told of their end.
                 forget(activity);
@@ -239,7 +248,7 @@ public final class Connection {
     public void reset(Duration limit) {
         CountDownLatch revoked = new CountDownLatch(1);
         thread.execute(() -> {
-            abortAll();
+            endAll(Activity::abort);
             revocations.whenNoneLeft(revoked::countDown);
         });
         awaitRevocations(revoked, limit);
@@ -357,6 +366,14 @@ public final class Connection {
      */
     int generation() {
         return generation.get();
+    }
+
+    /**
+     * Returns whether a remote client no longer uses the connection over which it has read something. The cluster may
+     * have been restored in between.
+     */
+    boolean hasLeft(Optional<Endpoint> member) {
+        return endpoints.isRemote() && !member.equals(endpoints.current());
     }
 
     /** Makes all users log in again before their next call. */

@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import dev.cairn.client.Compare;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Event;
@@ -9,6 +10,7 @@ import dev.cairn.client.KeyValue;
 import dev.cairn.client.Op;
 import dev.cairn.client.Page;
 import dev.cairn.client.Query;
+import dev.cairn.client.Txn;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps one key in the store: it writes the key with a renewed lease, and begins again when the lease is lost or the
- * key is deleted. A key that somebody else overwrites is left alone until it is deleted, so that two keepers do not
- * fight. One write is under way at a time, with the newest value.
+ * key is deleted. A key that somebody else overwrites keeps that value. It gets the lease again if it has none, but not
+ * if it has another, so that two keepers do not fight. One write is under way at a time, with the newest value.
  *
  * <p>The methods of {@link KeptKey} are for any thread; the state is confined to the client thread.
  */
@@ -165,9 +167,19 @@ final class Keeper extends BackgroundActivity implements KeptKey {
         boolean createdAgain = present.version() == 1 && present.modRevision() > writtenRevision;
         if ((restored || createdAgain) && current != null && present.lease() == current.id()) {
             write();
+        } else if (current != null && present.lease() == 0) {
+            attach(present, current);
         } else {
             awaitDeletion(revision);
         }
+    }
+
+    private void attach(KeyValue edited, RenewedLease current) {
+        Txn txn = Txn.when(Compare.unchanged(edited))
+                .then(Op.put(key, edited.bytes()).with(current));
+        AsyncOperation<?> attaching = Call.repeatable(caller, KVGrpc.getTxnMethod(), ApiMessages.txn(txn));
+        step = attaching;
+        attaching.start(response -> read(), this::failed);
     }
 
     private void failed(EtcdException failure) {
@@ -206,6 +218,14 @@ final class Keeper extends BackgroundActivity implements KeptKey {
         updates.clear();
         announceEnd();
         connection.forget(this);
+    }
+
+    @Override
+    public void restart(EtcdException cause) {
+        List.copyOf(updates).forEach(update -> update.fail(cause));
+        updates.clear();
+        retry();
+        writing = false;
     }
 
     @Override

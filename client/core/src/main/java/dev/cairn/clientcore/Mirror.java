@@ -8,17 +8,20 @@ import dev.cairn.client.KeyValue;
 import dev.cairn.client.Keys;
 import dev.cairn.client.Page;
 import dev.cairn.client.Query;
+import dev.cairn.clientcore.port.Endpoint;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
  * Follows the keys of a range in memory: it lists them, applies the events after that revision, and lists again when
- * these events are compacted. Its views share their structure, so a change costs time logarithmic in the number of
+ * these events are compacted, or the watch at a remote member was interrupted. Its views share their structure, so a change costs time logarithmic in the number of
  * keys. Confined to the client thread.
  */
 final class Mirror {
@@ -30,6 +33,11 @@ final class Mirror {
     private TreePMap<String, KeyValue> keyValues = TreePMap.empty(Keys::compare);
     private long bytes;
     private int generation;
+
+    /** The member that has answered the pages so far; empty before the first. */
+    private Optional<Endpoint> source = Optional.empty();
+
+    private LongConsumer onQuiet = revision -> {};
     private @Nullable AsyncOperation<?> listing;
     private @Nullable ResumingWatch events;
     private boolean closed;
@@ -51,6 +59,8 @@ final class Mirror {
 
     /** Lists the keys and then follows them. This may be called again after a failure. */
     void start() {
+        stop();
+        source = Optional.empty();
         generation = caller.connection().generation();
         keyValues = TreePMap.empty(Keys::compare);
         bytes = 0;
@@ -71,9 +81,10 @@ final class Mirror {
         });
     }
 
-    /** Returns whether the pages so far are from a cluster that has been replaced. */
+    /** Returns whether the pages so far may be from a cluster that has been replaced. */
     private boolean isObsolete() {
-        return generation != caller.connection().generation();
+        return generation != caller.connection().generation()
+                || (source.isPresent() && caller.connection().hasLeft(source));
     }
 
     private void listed(Page page) {
@@ -81,11 +92,13 @@ final class Mirror {
             start();
             return;
         }
-        page.keyValues().forEach(this::put);
+        source = caller.connection().endpoints.current();
+        page.keyValuesSoFar().forEach(this::put);
         if (page.next().isPresent() && fits()) {
             list(ApiMessages.nextPage(page, caller.connection().bytesMax).orElseThrow());
         } else {
-            ResumingWatch stream = new ResumingWatch(caller, query.keys(), page.revision(), false);
+            ResumingWatch stream = ResumingWatch.following(caller, query.keys(), page.revision(), source);
+            stream.onQuiet(onQuiet);
             events = stream;
             publish(page.revision(), List.of(), stream);
         }
@@ -153,6 +166,18 @@ final class Mirror {
         return version == null ? 0 : ApiMessages.heapBytesOf(version);
     }
 
+    /** Sets the listener for later revisions at which the keys are still those of the latest view. */
+    void onQuiet(LongConsumer listener) {
+        onQuiet = listener;
+    }
+
+    /** Asks the member for such a revision. */
+    void requestProgress() {
+        if (events != null) {
+            events.requestProgress();
+        }
+    }
+
     /** Returns the failure to report if the first list is given up now. */
     EtcdException unfinished(Reason reason, String why) {
         return listing == null ? new EtcdException(reason, why) : listing.unfinished(reason, why);
@@ -161,11 +186,17 @@ final class Mirror {
     /** Closes the mirror. Nothing is reported afterwards. Idempotent. */
     void close() {
         closed = true;
+        stop();
+    }
+
+    /** Ends the listing and the watch, until the next {@link #start}. */
+    void stop() {
         if (listing != null) {
             listing.cancel();
         }
         if (events != null) {
             events.close();
+            events = null;
         }
     }
 }

@@ -61,9 +61,17 @@ final class MirrorObservation<T> implements ItemSource<T> {
             reader = null;
             waiting.accept(item);
         } else if (failure != null) {
+            EtcdException cause = failure;
             reader = null;
-            failureHandler.accept(failure);
+            failure = null;
+            started = false;
+            failureHandler.accept(cause);
         }
+    }
+
+    @Override
+    public boolean canBeginAgain() {
+        return reported != null;
     }
 
     @Override

@@ -3,6 +3,8 @@ package dev.cairn.clientcore;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.Page;
 import dev.cairn.client.Query;
+import dev.cairn.clientcore.port.Endpoint;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,9 @@ final class Observation<T> implements ItemSource<T> {
     private long revision;
     private int generation;
 
+    /** The member that has answered the last read. */
+    private Optional<Endpoint> source = Optional.empty();
+
     Observation(ClientContext caller, Query query, Function<Page, T> view) {
         this.caller = caller;
         this.query = query;
@@ -30,7 +35,11 @@ final class Observation<T> implements ItemSource<T> {
 
     @Override
     public void next(Consumer<T> onItem, Consumer<EtcdException> onFailure) {
-        if (reported == null || generation != caller.connection().generation()) {
+        Optional<Endpoint> answered = source;
+        source = Optional.empty();
+        if (answered.isEmpty()
+                || caller.connection().hasLeft(answered)
+                || generation != caller.connection().generation()) {
             read(onItem, onFailure);
         } else {
             step = ResumingWatch.firstChange(caller, query.keys(), revision);
@@ -45,6 +54,7 @@ final class Observation<T> implements ItemSource<T> {
                 page -> {
                     revision = page.revision();
                     generation = caller.connection().generation();
+                    source = caller.connection().endpoints.current();
                     T item = view.apply(page);
                     if (item.equals(reported)) {
                         next(onItem, onFailure);
@@ -54,6 +64,11 @@ final class Observation<T> implements ItemSource<T> {
                     }
                 },
                 onFailure);
+    }
+
+    @Override
+    public boolean canBeginAgain() {
+        return reported != null;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import dev.cairn.client.EtcdException;
 import dev.cairn.clientcore.port.Endpoint;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -80,6 +81,11 @@ final class QuorumMonitor implements Activity {
     private void report(boolean state) {
         contact = state;
         listeners.changed();
+    }
+
+    @Override
+    public void restart(EtcdException cause) {
+        nextCheck.set(CHECK_NANOS);
     }
 
     @Override

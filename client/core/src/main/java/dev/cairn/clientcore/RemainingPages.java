@@ -74,11 +74,12 @@ final class RemainingPages extends AsyncOperation<Page> {
     }
 
     private void add(Page page) {
-        long added =
-                page.keyValues().stream().mapToLong(ApiMessages::heapBytesOf).sum();
+        long added = page.keyValuesSoFar().stream()
+                .mapToLong(ApiMessages::heapBytesOf)
+                .sum();
         bytes += added;
         connection.listedBytes += added;
-        keyValues.addAll(page.keyValues());
+        keyValues.addAll(page.keyValuesSoFar());
         rest = page.next();
         if (rest.isEmpty()) {
             succeed(new Page(keyValues, page.revision(), keyValues.size(), rest));

@@ -6,6 +6,7 @@ import dev.cairn.client.Event;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.Page;
 import dev.cairn.client.Query;
+import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,14 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
     private long progressNanos = PROGRESS_NANOS;
     private @Nullable LongConsumer onProgress;
 
+    /** Whether the watch {@linkplain #following follows} a read, which {@link #source} has answered. */
+    private boolean isBound;
+
+    private Optional<Endpoint> source = Optional.empty();
+
+    private LongConsumer onQuiet = reached -> {};
+    private boolean created;
+
     ResumingWatch(ClientContext caller, KeyRange keys, long afterRevision, boolean previousValues) {
         // Leaving a member that has lost its leader is of use only if there is another member.
         super(caller, WatchGrpc.getWatchMethod(), caller.connection().failsOver);
@@ -75,6 +85,25 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
                 .setRangeEnd(ApiMessages.wrap(keys.end()))
                 .setPrevKv(previousValues);
         this.progress = caller.connection().thread.newTimer(this::requestProgress);
+    }
+
+    /**
+     * Returns a watch of the changes after a read, which ends as {@code COMPACTED} instead of resuming at a remote member.
+     * The cluster may have been restored in between, and have used the revisions again. Nothing in a response shows that,
+     * so only another read is certain.
+     *
+     * @param source the member that was in use when the read was answered
+     */
+    static ResumingWatch following(ClientContext caller, KeyRange keys, long revision, Optional<Endpoint> source) {
+        ResumingWatch watch = new ResumingWatch(caller, keys, revision, false);
+        watch.isBound = caller.connection().endpoints.isRemote();
+        watch.source = source;
+        return watch;
+    }
+
+    /** Sets the listener for revisions up to which no further events will come. They are no items. */
+    void onQuiet(LongConsumer listener) {
+        onQuiet = listener;
     }
 
     /** Filters these events out. This must be called before the first item is asked for. */
@@ -93,7 +122,8 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
      * missed events.
      */
     static AsyncOperation<List<Event>> firstChange(ClientContext caller, KeyRange keys, long afterRevision) {
-        ResumingWatch stream = new ResumingWatch(caller, keys, afterRevision, false);
+        ResumingWatch stream = following(
+                caller, keys, afterRevision, caller.connection().endpoints.current());
         return new AsyncOperation<>() {
             @Override
             void begin() {
@@ -125,10 +155,11 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
 
     @Override
     public boolean isObsolete() {
-        return generation != caller.connection().generation();
+        return generation != caller.connection().generation()
+                || (isBound && (created || caller.connection().hasLeft(source)));
     }
 
-    private void requestProgress() {
+    void requestProgress() {
         if (received.isEmpty()) {
             exchange.stream().ifPresent(stream -> stream.offer(PROGRESS));
         }
@@ -142,6 +173,7 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
             exchange.end(Errors.ofWatch(response));
             return;
         }
+        created = true;
         long reported = response.getHeader().getRevision();
         if (response.getCreated() && reported < Math.min(revision, storeRevision)) {
             checkHistory();
@@ -166,6 +198,8 @@ final class ResumingWatch extends StreamSource<WatchRequest, WatchResponse, List
             if (onProgress != null) {
                 onProgress.accept(reported);
                 received.add(List.of());
+            } else if (received.isEmpty()) {
+                onQuiet.accept(reported);
             }
         }
         serve();

@@ -21,6 +21,7 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     private final ClientContext caller;
     private final ItemSource<T> source;
     private final AtomicBoolean listening = new AtomicBoolean();
+    private final ClientThread.Timer pause;
     private volatile boolean closed;
 
     private final Deque<Poll> polls = new ArrayDeque<>(1);
@@ -31,6 +32,7 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
         super(caller.connection());
         this.caller = caller;
         this.source = source;
+        this.pause = connection.thread.newTimer(this::fetch);
     }
 
     static <T> Watch<T> open(ClientContext caller, ItemSource<T> source) {
@@ -66,6 +68,8 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     private void sourceEnded(EtcdException cause) {
         if (cause.reason() == Reason.CLOSED) {
             abort();
+        } else if (source.canBeginAgain() && !isFinal(caller, cause)) {
+            retryLater(pause, "an observer cannot follow its keys now", cause);
         } else {
             fail(cause);
         }
@@ -80,6 +84,7 @@ final class SourceWatch<T> extends BackgroundActivity implements Watch<T> {
     public void abort() {
         closed = true;
         ready = null;
+        pause.cancel();
         announceEnd();
         fail(new EtcdException(Reason.CLOSED, "the watch is closed"));
         source.close();

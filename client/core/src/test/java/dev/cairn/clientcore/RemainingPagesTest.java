@@ -45,6 +45,8 @@ class RemainingPagesTest {
         assertThat(first.getNow(null).toMap()).containsOnlyKeys("a", "b");
         Page partial = second.getNow(null);
         assertThatThrownBy(partial::toMap).hasMessageContainingAll("only 1 of 9 keys", "scan()");
+        assertThatThrownBy(partial::keyValues).hasMessageContaining("only 1 of 9 keys");
+        assertThat(partial.keyValuesSoFar()).hasSize(1);
         assertThat(partial.next())
                 .contains(Query.of(KeyRange.between("a\0", "\0")).atRevision(5).limit(1000));
         assertThat(member.connection.listedBytes).isZero();

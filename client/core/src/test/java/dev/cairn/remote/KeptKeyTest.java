@@ -84,6 +84,16 @@ class KeptKeyTest {
     }
 
     @Test
+    void shouldGiveAnEditedKeyItsLeaseBack() {
+        resultOf(SimulatedEngine.keep(client, KEY));
+        long lease = resultOf(client.async().get(KEY)).orElseThrow().lease();
+        resultOf(client.async().put(KEY, "edited"));
+
+        assertThat(resultOf(client.async().get(KEY)).orElseThrow().lease()).isEqualTo(lease);
+        assertThat(history()).containsExactly("", "edited", "edited");
+    }
+
+    @Test
     void shouldFenceOffADelayedUpdate() {
         KeptKey kept = resultOf(SimulatedEngine.keep(client, KEY));
         members.get(0).become(Mode.FROZEN);

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -29,6 +30,22 @@ class RollbackTest {
         }
         assertThat(call).isCompleted();
         return call.join();
+    }
+
+    @Test
+    void shouldReloadCachesWhenNewWritesHideTheRollback() {
+        AsyncEtcdClient client = connect().async();
+        resultOf(client.put("/data/saved", ""));
+        SimStore restored = original.copy(original.id, 1);
+        resultOf(client.put("/data/lost", ""));
+        KeyCache cache = resultOf(client.cache("/data/"));
+        network.runFor(Duration.ofSeconds(1));
+        member.become(SimMember.Mode.DOWN);
+        restored.revision += 10;
+        member = new SimMember(network, restored);
+        network.runFor(Duration.ofSeconds(10));
+
+        assertThat(cache.view().keyValues()).containsOnlyKeys("/data/saved");
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package dev.cairn.embedded;
 
+import dev.cairn.client.Credentials;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.clientcore.BlockingClient;
 import dev.cairn.config.ServerConfig;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -255,6 +257,13 @@ public final class EtcdNode implements AutoCloseable {
         /** Sets the user of the node's client, membership changes and snapshots, for when authentication is on. */
         public Builder user(String name, String password) {
             login = client -> client.as(name, password);
+            return this;
+        }
+
+        /** Like {@link #user}, for a password that can change. The supplier is asked before each login. */
+        public Builder credentials(Supplier<Credentials> credentials) {
+            Objects.requireNonNull(credentials, "credentials");
+            login = client -> client.as(credentials);
             return this;
         }
 

@@ -1,0 +1,118 @@
+package dev.cairn.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.cairn.client.EtcdClient;
+import dev.cairn.client.EtcdException;
+import dev.cairn.client.KeyCache;
+import dev.cairn.client.KeyRange;
+import dev.cairn.client.KeyValue;
+import dev.cairn.client.Op;
+import dev.cairn.client.Query;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** An update takes effect exactly once, and a program can read it from its cache. */
+@Timeout(120)
+class AtomicUpdateTest {
+    private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
+    private final EtcdClient client =
+            EtcdClient.connect(etcd.clientUris().get(0).toString());
+
+    @AfterEach
+    void close() {
+        client.close();
+        etcd.close();
+    }
+
+    private static String increment(Optional<String> old) {
+        return Long.toString(old.map(Long::parseLong).orElse(0L) + 1);
+    }
+
+    @Test
+    void shouldCountOnceWhetherTheRequestOrTheResponseIsLost() {
+        etcd.loseNextResponse("Txn");
+        assertThat(client.update("/n", AtomicUpdateTest::increment))
+                .isEqualTo(client.get("/n").orElseThrow());
+        etcd.failNext("Txn", CallError.TIMEOUT);
+        assertThat(client.update("/n", AtomicUpdateTest::increment).value()).isEqualTo("2");
+
+        await().until(() ->
+                client.count(KeyRange.prefix("")) == 1 && client.leases().list().isEmpty());
+    }
+
+    @Test
+    void shouldNotTakeTheSameValueOfAnotherCallerForItsOwn() {
+        AtomicInteger calls = new AtomicInteger();
+        KeyValue written = client.update("/n", old -> {
+            if (calls.incrementAndGet() == 1) {
+                client.put("/n", increment(old));
+                etcd.loseNextResponse("Txn");
+            }
+            return increment(old);
+        });
+
+        assertThat(written.value()).isEqualTo("2");
+    }
+
+    @Test
+    void shouldLetAllOfManyCallersCountOnce() {
+        EtcdClient patient = client.withTimeout(Duration.ofSeconds(90));
+        List<CompletableFuture<KeyValue>> callers = Stream.generate(() -> CompletableFuture.supplyAsync(
+                        () -> patient.update("/n", AtomicUpdateTest::increment), task -> new Thread(task).start()))
+                .limit(50)
+                .toList();
+
+        assertThat(callers).map(caller -> caller.join().value()).doesNotHaveDuplicates();
+        assertThat(client.get("/n").orElseThrow().value()).isEqualTo("50");
+    }
+
+    @Test
+    void shouldKeepTheLeaseAndWriteNothingIfTheFunctionThrows() {
+        long lease = client.leases().grant(Duration.ofHours(1));
+        client.put(Op.put("/n", "1").withLease(lease));
+        assertThatThrownBy(() -> client.update("/n", old -> increment(Optional.of("x"))))
+                .isInstanceOf(NumberFormatException.class);
+
+        assertThat(client.update("/n", AtomicUpdateTest::increment))
+                .isEqualTo(client.get("/n").orElseThrow())
+                .extracting(KeyValue::value, KeyValue::lease)
+                .containsExactly("2", lease);
+    }
+
+    @Test
+    void shouldShowACallerItsOwnWritesInItsCache() {
+        for (EtcdClient each : List.of(client, etcd.client())) {
+            KeyCache cache = each.cache("/data/");
+            for (int i = 0; i < 100; i++) {
+                long revision = each.put("/data/a", "" + i);
+                assertThat(cache.viewSince(revision).get("/data/a").map(KeyValue::modRevision))
+                        .contains(revision);
+            }
+            long outside = each.put("/other", "");
+            assertThat(cache.viewSince(outside).revision()).isEqualTo(outside);
+        }
+        KeyCache impatient = client.withTimeout(Duration.ofSeconds(1)).cache("/data/");
+        assertThatThrownBy(() -> impatient.viewSince(1000))
+                .isInstanceOf(EtcdException.class)
+                .hasMessageContaining("has not reached revision 1000");
+    }
+
+    @Test
+    void shouldReadAsManyOfTheOldestKeysAsTheLimitSays() {
+        Stream.of("/q/c", "/q/a", "/q/b").forEach(key -> client.put(key, ""));
+
+        assertThat(client.get(Query.prefix("/q/").oldest()).toMap()).containsOnlyKeys("/q/c");
+        assertThat(client.get(Query.prefix("/q/").oldest().limit(2)).toMap().keySet())
+                .containsExactly("/q/c", "/q/a");
+    }
+}
