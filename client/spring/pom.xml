@@ -21,6 +21,9 @@
     <!-- Spring Boot's BOM is not imported: every build of any module would have to download it and its imports. -->
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-integration.version>7.2.1</spring-integration.version>
+    <spring-cloud.version>5.1.0</spring-cloud.version>
+    <spring.version>7.1.1</spring.version>
+    <reactor.version>3.9.1</reactor.version>
   </properties>
 
   <dependencies>
@@ -48,6 +51,30 @@
       <groupId>org.springframework.integration</groupId>
       <artifactId>spring-integration-core</artifactId>
       <version>${spring-integration.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.cloud</groupId>
+      <artifactId>spring-cloud-context</artifactId>
+      <version>${spring-cloud.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.cloud</groupId>
+      <artifactId>spring-cloud-commons</artifactId>
+      <version>${spring-cloud.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
+      <version>${reactor.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-test</artifactId>
+      <version>${spring.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>

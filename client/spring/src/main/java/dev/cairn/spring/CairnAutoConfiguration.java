@@ -1,16 +1,12 @@
 package dev.cairn.spring;
 
 import dev.cairn.client.EtcdClient;
-import dev.cairn.client.EtcdClientBuilder;
 import dev.cairn.client.micrometer.EtcdClientMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
-import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -27,6 +23,8 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
@@ -52,60 +50,14 @@ public final class CairnAutoConfiguration {
     @Bean(CLIENT)
     @Lazy(false)
     @ConditionalOnMissingBean
-    EtcdClient remoteClient(CairnProperties properties, ObjectProvider<SslBundles> bundles) {
-        if (properties.node() != null) {
-            throw new IllegalStateException("cairn.node.* selects an embedded member, but its library is missing."
-                    + " Add the dependency dev.cairn:cairn-embedded.");
-        }
-        if (properties.endpoints().isEmpty()) {
-            throw new IllegalStateException("No etcd is configured. Set cairn.endpoints to use a remote cluster, or"
-                    + " cairn.node.data-directory to run a member in this application.");
-        }
-        EtcdClientBuilder builder = EtcdClient.builder()
-                .endpoints(properties.endpoints().toArray(String[]::new))
-                .keyPrefix(Objects.requireNonNullElse(properties.keyPrefix(), ""))
-                .followMembers(Boolean.TRUE.equals(properties.followMembers()));
-        if (properties.clusterId() != null) {
-            builder.clusterId(properties.clusterId().longValue());
-        }
-        CairnProperties.Tls tls = properties.tls();
-        if (tls.serverName() != null) {
-            builder.tlsServerName(tls.serverName());
-        }
-        if (tls.bundle() != null) {
-            builder.sslContext(contextOf(tls.bundle(), bundles.getIfAvailable()));
-        }
-        if (tls.trustedCertificates() != null) {
-            builder.trustedCertificates(Path.of(tls.trustedCertificates()));
-        }
-        if (tls.certificate() != null && tls.key() != null) {
-            builder.certificate(Path.of(tls.certificate()), Path.of(tls.key()));
-        }
-        if (properties.user() != null && properties.password() != null) {
-            builder.user(properties.user(), properties.password());
-        }
-        if (properties.timeout() != null) {
-            builder.timeout(properties.timeout());
-        }
-        if (properties.sessionTtl() != null) {
-            builder.sessionTtl(properties.sessionTtl());
-        }
-        return builder.connect();
+    EtcdClient remoteClient(CairnProperties properties, ObjectProvider<SslBundles> bundles, Environment environment) {
+        return Clients.connect(properties, bundles::getIfAvailable, Clients.credentials(environment));
     }
 
-    /** The supplier looks the bundle up for each connection, so a reloaded bundle takes effect. */
-    private static Supplier<SSLContext> contextOf(String name, @Nullable SslBundles bundles) {
-        if (bundles == null || !bundles.getBundleNames().contains(name)) {
-            throw new IllegalStateException("cairn.tls.bundle names the SSL bundle " + name
-                    + ", which does not exist. Define it under spring.ssl.bundle.");
-        }
-        if (bundles.getBundle(name).getOptions().isSpecified()) {
-            throw new IllegalStateException("The etcd client cannot apply the ciphers and protocols of the SSL bundle "
-                    + name + ". Set cairn.tls.bundle to a bundle without options.");
-        }
-        // A bundle reads its files at the first use. An unreadable file must fail the start.
-        bundles.getBundle(name).createSslContext();
-        return () -> bundles.getBundle(name).createSslContext();
+    /** Fails the start if the application would use another cluster than the one that has configured it. */
+    @Bean
+    SmartInitializingSingleton cairnImportCheck(CairnProperties properties, ConfigurableEnvironment environment) {
+        return () -> ImportedKeys.of(environment).ifPresent(imported -> imported.requireSameCluster(properties));
     }
 
     /**

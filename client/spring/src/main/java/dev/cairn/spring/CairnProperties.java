@@ -1,18 +1,26 @@
 package dev.cairn.spring;
 
+import dev.cairn.client.Credentials;
+import java.io.BufferedReader;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /**
  * The properties under {@code cairn}, which {@code docs/develop/spring.md} describes. A property that is missing or
@@ -30,6 +38,7 @@ record CairnProperties(
         @Nullable Node node,
         @Nullable String user,
         @Nullable String password,
+        @Nullable String passwordFile,
         @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration timeout,
         @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration sessionTtl,
         @Nullable String lockPrefix) {
@@ -38,6 +47,7 @@ record CairnProperties(
         keyPrefix = emptyToNull(keyPrefix);
         user = emptyToNull(user);
         password = emptyToNull(password);
+        passwordFile = emptyToNull(passwordFile);
         lockPrefix = emptyToNull(lockPrefix);
         require(
                 node == null || endpoints.isEmpty(),
@@ -48,12 +58,52 @@ record CairnProperties(
                 node == null || remote.isEmpty(),
                 "The properties " + remote + " apply only to a remote cluster, but cairn.node.* selects an embedded"
                         + " member. Remove them, or set cairn.endpoints in place of cairn.node.*.");
-        require((user == null) == (password == null), "Set both cairn.user and cairn.password, or neither.");
+        require(
+                password == null || passwordFile == null,
+                "Set either cairn.password or cairn.password-file, not both.");
+        require(
+                (user == null) == (password == null && passwordFile == null),
+                "Set both cairn.user and cairn.password, or neither.");
         require(
                 clusterId == null || (clusterId.signum() > 0 && clusterId.bitLength() <= Long.SIZE),
                 "cairn.cluster-id must be a positive number of 64 bits, but is " + clusterId + ".");
         requirePositive("cairn.timeout", timeout);
         requirePositive("cairn.session-ttl", sessionTtl);
+    }
+
+    static CairnProperties of(Binder binder) {
+        return binder.bindOrCreate("cairn", CairnProperties.class);
+    }
+
+    CairnProperties withEndpoints(List<String> others) {
+        return new CairnProperties(
+                others,
+                tls,
+                keyPrefix,
+                followMembers,
+                clusterId,
+                node,
+                user,
+                password,
+                passwordFile,
+                timeout,
+                sessionTtl,
+                lockPrefix);
+    }
+
+    /** Reads the file of the password, whose first line counts. A user must be set. */
+    Credentials credentials() {
+        String name = Objects.requireNonNull(user, "cairn.user");
+        if (password != null) {
+            return new Credentials(name, password);
+        }
+        try (BufferedReader text = new BufferedReader(
+                new UnicodeReader(Files.newInputStream(Path.of(Objects.requireNonNull(passwordFile)))))) {
+            return new Credentials(name, Objects.requireNonNullElse(text.readLine(), ""));
+        } catch (IOException e) {
+            throw new SetupException(
+                    "The file of the password cannot be read: " + e + ".", "Correct cairn.password-file.", e);
+        }
     }
 
     /** The TLS settings of a remote client. */
@@ -120,6 +170,7 @@ record CairnProperties(
         return Stream.of(
                         nameIf(user != null, "cairn.user"),
                         nameIf(password != null, "cairn.password"),
+                        nameIf(passwordFile != null, "cairn.password-file"),
                         nameIf(timeout != null, "cairn.timeout"),
                         nameIf(sessionTtl != null, "cairn.session-ttl"))
                 .flatMap(List::stream)

@@ -17,7 +17,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * that run one after the other share one cluster, and parallel tests get one each.
  *
  * <p>If a {@code @BeforeAll} method takes one of the parameters, the cluster belongs to the whole class instead, and is
- * reset after its last test.
+ * reset after its last test. So it does beside {@code @SpringBootTest}, whose application gets it as the system property
+ * {@code cairn.endpoints}. Such classes must not run in parallel.
  */
 @Documented
 @Inherited

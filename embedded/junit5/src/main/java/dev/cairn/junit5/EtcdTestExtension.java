@@ -1,16 +1,43 @@
 package dev.cairn.junit5;
 
+import java.net.URI;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /** Implements {@link EtcdTest}. Stateless; a loan is in the store of the test or class that first asks for it. */
-final class EtcdTestExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
+final class EtcdTestExtension implements ParameterResolver, BeforeAllCallback, AfterEachCallback, AfterAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(EtcdTestExtension.class);
+
+    /** Spring reads it before any of its hooks for tests run, if the application imports its configuration from etcd. */
+    private static final String SPRING_ENDPOINTS = "cairn.endpoints";
+
+    /** A test of Spring has one application for its class, and so one cluster. */
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        if (isSpringTest(context.getRequiredTestClass())) {
+            String endpoints = loan(context).etcd().clientUris().stream()
+                    .map(URI::toString)
+                    .collect(Collectors.joining(","));
+            String before = System.setProperty(SPRING_ENDPOINTS, endpoints);
+            ClosedWithContext undo = () -> System.getProperties().compute(SPRING_ENDPOINTS, (name, value) -> before);
+            context.getStore(NAMESPACE).put(SPRING_ENDPOINTS, undo);
+        }
+    }
+
+    private static boolean isSpringTest(Class<?> test) {
+        return Stream.of(test.getAnnotations())
+                .flatMap(each -> Stream.of(each.annotationType().getAnnotations()))
+                .anyMatch(each ->
+                        each.annotationType().getName().equals("org.springframework.test.context.BootstrapWith"));
+    }
 
     /** So a constructor gets the cluster of its test, and not one for the class. */
     @Override
@@ -25,6 +52,10 @@ final class EtcdTestExtension implements ParameterResolver, AfterEachCallback, A
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        return EtcdParameters.resolve(parameter.getParameter(), loan(context).etcd());
+    }
+
+    private static ClusterPool.Loan loan(ExtensionContext context) {
         EtcdTest settings = settings(context);
         // A store also has the values of the enclosing contexts.
         ClusterPool.Loan loan = context.getStore(NAMESPACE).get(settings, ClusterPool.Loan.class);
@@ -33,7 +64,7 @@ final class EtcdTestExtension implements ParameterResolver, AfterEachCallback, A
             // The store closes the loan of a disabled test, for which no callback runs.
             context.getStore(NAMESPACE).put(settings, loan);
         }
-        return EtcdParameters.resolve(parameter.getParameter(), loan.etcd());
+        return loan;
     }
 
     @Override

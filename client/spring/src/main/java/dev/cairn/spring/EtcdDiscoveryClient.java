@@ -1,0 +1,145 @@
+package dev.cairn.spring;
+
+import dev.cairn.client.EtcdClient;
+import dev.cairn.client.KeyCache;
+import dev.cairn.client.KeyValue;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
+
+/**
+ * Finds instances in a cache of all services, which the first call loads. Later calls send no request. Thread-safe.
+ *
+ * <p>An outage of the cluster ends the leases of all instances, which register again a moment after it. So during an
+ * outage and shortly after it, a service without instances has those from before.
+ */
+final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdDiscoveryClient.class);
+
+    /** A refused client tries again every four seconds, and a client without a member after 1.6 s. */
+    private static final Duration REGISTRATION_TIME = Duration.ofSeconds(10);
+
+    private final EtcdClient client;
+    private final String prefix;
+    private final Consumer<Boolean> quorumListener = this::contactChanged;
+    private volatile @Nullable KeyCache cache;
+
+    // Guarded by this.
+    private Map<KeyValue, Optional<Instance>> parsed = Map.of();
+    private Map<String, List<ServiceInstance>> services = Map.of();
+    private Map<String, List<ServiceInstance>> beforeOutage = Map.of();
+    private boolean inContact = true;
+    private long contactNanos = System.nanoTime();
+
+    EtcdDiscoveryClient(EtcdClient client, String prefix) {
+        this.client = client;
+        this.prefix = prefix;
+        client.addQuorumListener(quorumListener);
+    }
+
+    @Override
+    public String description() {
+        return "etcd, under " + prefix;
+    }
+
+    @Override
+    public List<ServiceInstance> getInstances(String service) {
+        load();
+        synchronized (this) {
+            return services.getOrDefault(service, lastKnown().getOrDefault(service, List.of()));
+        }
+    }
+
+    @Override
+    public List<String> getServices() {
+        load();
+        synchronized (this) {
+            return Stream.concat(services.keySet().stream(), lastKnown().keySet().stream())
+                    .distinct()
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    boolean isLoaded() {
+        return cache != null;
+    }
+
+    private void load() {
+        if (isLoaded()) {
+            return;
+        }
+        // Callers do not wait for each other's timeouts. If several load the keys, the first one wins.
+        KeyCache loaded = client.cache(prefix);
+        synchronized (this) {
+            if (isLoaded()) {
+                loaded.close();
+                return;
+            }
+            take(loaded.view());
+            cache = loaded;
+        }
+        var unused = loaded.updates()
+                .forEach(update -> take(update.view()))
+                .ended()
+                .whenComplete((none, failure) -> {
+                    // The next call loads the keys again, or fails.
+                    cache = null;
+                    loaded.close();
+                });
+    }
+
+    private synchronized void take(KeyCache.View view) {
+        Map<KeyValue, Optional<Instance>> now = new LinkedHashMap<>();
+        view.keyValues().values().forEach(key -> now.put(key, parsed.containsKey(key) ? parsed.get(key) : parse(key)));
+        parsed = now;
+        services = now.values().stream()
+                .flatMap(Optional::stream)
+                .collect(Collectors.groupingBy(Instance::service, Collectors.<ServiceInstance>toUnmodifiableList()));
+    }
+
+    private Optional<Instance> parse(KeyValue key) {
+        String[] path = key.key().substring(prefix.length()).split("/", 2);
+        Optional<Instance> instance = path.length == 2 && !path[0].isEmpty()
+                ? Instance.parse(path[0], path[1], key.value())
+                : Optional.empty();
+        if (instance.isEmpty()) {
+            LOG.warn("The key {} is skipped, because it is not an instance of a service.", key.key());
+        }
+        return instance;
+    }
+
+    private synchronized void contactChanged(boolean contact) {
+        if (!contact) {
+            Map<String, List<ServiceInstance>> known = new HashMap<>(lastKnown());
+            known.putAll(services);
+            beforeOutage = known;
+        }
+        inContact = contact;
+        contactNanos = System.nanoTime();
+    }
+
+    private synchronized Map<String, List<ServiceInstance>> lastKnown() {
+        return inContact && System.nanoTime() - contactNanos > REGISTRATION_TIME.toNanos() ? Map.of() : beforeOutage;
+    }
+
+    @Override
+    public void close() {
+        client.removeQuorumListener(quorumListener);
+        KeyCache loaded = cache;
+        if (loaded != null) {
+            loaded.close();
+        }
+    }
+}

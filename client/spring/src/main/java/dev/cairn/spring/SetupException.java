@@ -1,0 +1,26 @@
+package dev.cairn.spring;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+
+/** A fault in the application's settings, which {@link SetupFailureAnalyzer} reports without a stack trace. */
+final class SetupException extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    private final String problem;
+    private final String action;
+
+    SetupException(String problem, String action) {
+        this(problem, action, null);
+    }
+
+    SetupException(String problem, String action, @Nullable Throwable cause) {
+        super(problem + " " + action, cause);
+        this.problem = problem;
+        this.action = action;
+    }
+
+    FailureAnalysis analysis() {
+        return new FailureAnalysis(problem, action, this);
+    }
+}
