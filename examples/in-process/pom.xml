@@ -19,6 +19,17 @@
       <artifactId>cairn-embedded</artifactId>
       <version>${cairn.version}</version>
     </dependency>
+    <!-- Only GrpcResolver needs these two. -->
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
+      <version>1.86.0</version>
+    </dependency>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <version>2.14.0</version>
+    </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
       <artifactId>cairn-junit5</artifactId>

@@ -2,9 +2,8 @@ package example;
 
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.KeptKey;
+import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyValue;
-import dev.cairn.client.Page;
-import dev.cairn.client.Watch;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,18 +12,15 @@ import java.util.function.Consumer;
 /** Client-side load balancing: takes the registered instances in turn, without asking etcd for each request. */
 public final class LoadBalancer implements AutoCloseable {
     private final AtomicInteger turn = new AtomicInteger();
-    private final Watch<Page> changes;
-    private volatile List<KeyValue> instances;
+    private final KeyCache instances;
 
-    public LoadBalancer(EtcdClient client, String service) throws InterruptedException {
-        changes = client.observe(ServiceRegistry.instancesOf(service));
-        instances = changes.take().keyValues();
-        changes.forEach(page -> instances = page.keyValues());
+    public LoadBalancer(EtcdClient client, String service) {
+        instances = client.cache(ServiceRegistry.prefixOf(service));
     }
 
-    /** The address for the next request; empty while no instance runs. */
+    /** The address for the next request; empty while no instance runs. Throws if the cache cannot follow its keys. */
     public Optional<String> next() {
-        List<KeyValue> now = instances;
+        List<KeyValue> now = List.copyOf(instances.view().keyValues().values());
         return now.isEmpty()
                 ? Optional.empty()
                 : Optional.of(now.get(Math.floorMod(turn.getAndIncrement(), now.size()))
@@ -33,10 +29,10 @@ public final class LoadBalancer implements AutoCloseable {
 
     @Override
     public void close() {
-        changes.close();
+        instances.close();
     }
 
-    static void demonstrate(EtcdClient client, Consumer<String> out) throws InterruptedException {
+    static void demonstrate(EtcdClient client, Consumer<String> out) {
         try (KeptKey first = ServiceRegistry.register(client, "shop", "shop-1:8080");
                 KeptKey second = ServiceRegistry.register(client, "shop", "shop-2:8080");
                 LoadBalancer balancer = new LoadBalancer(client, "shop")) {
@@ -46,7 +42,7 @@ public final class LoadBalancer implements AutoCloseable {
         }
     }
 
-    public static void main(String[] arguments) throws InterruptedException {
+    public static void main(String[] arguments) {
         try (EtcdClient client = EtcdClient.builder().environment().connect()) {
             demonstrate(client, System.out::println);
         }

@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** A distributed lock, and a queue from which each item is taken once. */
+/** A distributed lock, and a queue whose items are each handled at least once. */
 public final class LockAndQueue {
     private LockAndQueue() {}
 
@@ -30,22 +30,30 @@ public final class LockAndQueue {
         client.put(queue + "/" + UUID.randomUUID(), item);
     }
 
-    /** Waits for the oldest item. Of several workers that see it, the one whose delete finds it gets it. */
-    public static String dequeue(EtcdClient client, String queue) throws InterruptedException {
-        try (Watch<Page> heads = client.observe(Query.prefix(queue + "/").oldest())) {
-            while (true) {
-                Optional<KeyValue> head = heads.take().first();
-                if (head.isPresent() && client.delete(head.get().key())) {
-                    return head.get().value();
-                }
+    /**
+     * Waits for the oldest item, handles it, and only then deletes it. If the work throws, the worker dies or a response
+     * is lost, the item is handled again. Workers take turns by a lock, so the items keep their order.
+     */
+    public static void handleNext(EtcdClient client, String queue, Consumer<String> work) throws InterruptedException {
+        try (Lock turn = client.lock("/locks" + queue);
+                Watch<Page> heads = client.observe(Query.prefix(queue + "/").oldest())) {
+            Optional<KeyValue> head = heads.take().first();
+            while (head.isEmpty()) {
+                head = heads.take().first();
             }
+            work.accept(head.get().value());
+            client.commit(Txn.when(turn.held()).then(Op.delete(head.get().key())));
         }
     }
 
     static void demonstrate(EtcdClient client, Consumer<String> out) throws InterruptedException {
         enqueue(client, "/orders", "order-1");
-        String order = dequeue(client, "/orders");
-        out.accept(order + " booked: " + update(client, "/ledger", ledger -> ledger + order + "\n"));
+        handleNext(client, "/orders", order -> {
+            // The ledger has each order once, even if this runs again.
+            KeyValue ledger = client.update("/ledger", old -> old.filter(text -> text.lines().anyMatch(order::equals))
+                    .orElse(old.orElse("") + order + "\n"));
+            out.accept(order + " booked: " + ledger.value().contains(order));
+        });
     }
 
     public static void main(String[] arguments) throws InterruptedException {

@@ -11,19 +11,19 @@ import java.util.function.Consumer;
 public final class ServiceRegistry {
     private ServiceRegistry() {}
 
-    static Query instancesOf(String service) {
-        return Query.prefix("/services/" + service + "/");
+    static String prefixOf(String service) {
+        return "/services/" + service + "/";
     }
 
     /**
      * The instance is registered until the key is closed, or for ten seconds after a crash. It returns after an outage.
      */
     public static KeptKey register(EtcdClient client, String service, String address) {
-        return client.keep("/services/" + service + "/" + address, address);
+        return client.keep(prefixOf(service) + address, address);
     }
 
     public static List<String> discover(EtcdClient client, String service) {
-        return client.scan(instancesOf(service)).map(KeyValue::value).toList();
+        return client.scan(Query.prefix(prefixOf(service))).map(KeyValue::value).toList();
     }
 
     static void demonstrate(EtcdClient client, Consumer<String> out) {

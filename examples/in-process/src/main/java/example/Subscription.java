@@ -21,13 +21,20 @@ public final class Subscription {
                 .toArray(Op[]::new)));
     }
 
-    public static Watch<Page> subscribe(EtcdClient client, String prefix, Consumer<Map<String, String>> subscriber) {
-        return client.observe(Query.prefix(prefix)).forEach(page -> subscriber.accept(page.toMap()));
+    /** @param onEnd is told if no more settings will come, for example because the subscriber has thrown */
+    public static Watch<Page> subscribe(
+            EtcdClient client, String prefix, Consumer<Map<String, String>> subscriber, Consumer<Throwable> onEnd) {
+        Watch<Page> watch = client.observe(Query.prefix(prefix)).forEach(page -> subscriber.accept(page.toMap()));
+        watch.ended().exceptionally(failure -> {
+            onEnd.accept(failure);
+            return null;
+        });
+        return watch;
     }
 
     static void demonstrate(EtcdClient client, Consumer<String> out) throws InterruptedException {
         BlockingQueue<Map<String, String>> received = new LinkedBlockingQueue<>();
-        try (Watch<Page> subscription = subscribe(client, "/config/shop/", received::add)) {
+        try (Watch<Page> subscription = subscribe(client, "/config/shop/", received::add, Throwable::printStackTrace)) {
             out.accept("before: " + received.take());
             publish(client, Map.of("/config/shop/currency", "EUR", "/config/shop/discount", "10"));
             out.accept("after: " + received.take());

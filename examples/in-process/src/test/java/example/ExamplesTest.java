@@ -1,6 +1,7 @@
 package example;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.client.EtcdClient;
@@ -8,6 +9,11 @@ import dev.cairn.client.KeptKey;
 import dev.cairn.client.Query;
 import dev.cairn.embedded.EmbeddedEtcd;
 import dev.cairn.junit5.EtcdTest;
+import io.grpc.ConnectivityState;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.NameResolverRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,11 +57,29 @@ class ExamplesTest {
     @Test
     void shouldPublishSettingsTogether() throws InterruptedException {
         BlockingQueue<Map<String, String>> received = new LinkedBlockingQueue<>();
-        Subscription.subscribe(client, "/config/", received::add);
+        Subscription.subscribe(client, "/config/", received::add, Throwable::printStackTrace);
         assertThat(received.take()).isEmpty();
         Map<String, String> settings = Map.of("/config/a", "1", "/config/b", "2");
         Subscription.publish(client, settings);
         assertThat(received.take()).isEqualTo(settings);
+    }
+
+    @Test
+    void shouldConnectAGrpcChannelToARegisteredInstance() {
+        GrpcResolver resolver = new GrpcResolver(client);
+        NameResolverRegistry.getDefaultRegistry().register(resolver);
+        ManagedChannel channel = Grpc.newChannelBuilder("etcd:///services/store", InsecureChannelCredentials.create())
+                .build();
+        try {
+            await().until(() -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
+            client.put("services/store/a", "no instance");
+            // The member is the gRPC server that is at hand.
+            client.put("services/store/b", "{\"Addr\":\"" + etcd.clientUris().get(0).getAuthority() + "\"}");
+            await().until(() -> channel.getState(true) == ConnectivityState.READY);
+        } finally {
+            channel.shutdownNow();
+            NameResolverRegistry.getDefaultRegistry().deregister(resolver);
+        }
     }
 
     @Test
@@ -89,8 +113,9 @@ class ExamplesTest {
         List<Future<Boolean>> workers = new ArrayList<>();
         for (String item : List.of("a", "b", "c", "d")) {
             workers.add(threads.submit(() -> {
-                String taken = LockAndQueue.dequeue(client, "/queue");
-                return LockAndQueue.update(client, "/ledger", ledger -> ledger + taken);
+                LockAndQueue.handleNext(
+                        client, "/queue", taken -> client.update("/ledger", ledger -> ledger.orElse("") + taken));
+                return true;
             }));
             LockAndQueue.enqueue(client, "/queue", item);
         }
@@ -98,6 +123,17 @@ class ExamplesTest {
             assertThat(worker.get()).isTrue();
         }
         assertThat(client.get("/ledger").orElseThrow().value().split("")).containsExactlyInAnyOrder("a", "b", "c", "d");
+    }
+
+    @Test
+    void shouldKeepAnItemWhoseWorkHasFailed() throws InterruptedException {
+        LockAndQueue.enqueue(client, "/queue", "a");
+        assertThatThrownBy(() -> LockAndQueue.handleNext(client, "/queue", Integer::parseInt))
+                .isInstanceOf(NumberFormatException.class);
+
+        List<String> handled = new ArrayList<>();
+        LockAndQueue.handleNext(client, "/queue", handled::add);
+        assertThat(handled).containsExactly("a");
     }
 
     @Test
