@@ -97,16 +97,20 @@ func proxy() {
 			defer w.close()
 			return w.responses(n/10) + w.cancel(0, n/10)
 		})
-		p.read("proxy: 20 events to watchers of one key", n/10, func(s *server) int {
-			w := s.watch(list(n/10, func(int) *pb.WatchCreateRequest { return &pb.WatchCreateRequest{Key: []byte("/fan")} })...)
-			defer w.close()
-			w.responses(n / 10)
-			// etcd's proxy confirms a watcher before it watches the member, and would miss the first events.
+		// The watchers stay open: etcd's proxy can lose the events of those that follow others on the same key.
+		var open [2]watchStream
+		fan := key("/fan", n)
+		p.each(func(s *server) {
+			open[s.kind] = s.watch(list(n/10, func(int) *pb.WatchCreateRequest { return &pb.WatchCreateRequest{Key: key(string(fan), s.kind)} })...)
+			open[s.kind].responses(n / 10)
 			s.settle()
-			for range 20 {
-				member.put([]byte("/fan"), text(1, 256))
-			}
-			return w.events(20 * n / 10)
 		})
+		p.read("proxy: 20 events to watchers of one key", n/10, func(s *server) int {
+			for range 20 {
+				member.put(key(string(fan), s.kind), text(1, 256))
+			}
+			return open[s.kind].events(20 * (n / 10))
+		})
+		p.each(func(s *server) { open[s.kind].close() })
 	}
 }
