@@ -55,7 +55,8 @@ public final class GrpcResolver extends NameResolverProvider {
     /** One malformed value must not hide the other instances. */
     private static Stream<EquivalentAddressGroup> addressOf(KeyValue instance) {
         try {
-            URI address = URI.create("//" + new Gson().fromJson(instance.value(), Endpoint.class).address());
+            URI address = URI.create(
+                    "//" + new Gson().fromJson(instance.value(), Endpoint.class).address());
             return Stream.of(new EquivalentAddressGroup(new InetSocketAddress(address.getHost(), address.getPort())));
         } catch (RuntimeException e) {
             System.getLogger("example").log(System.Logger.Level.WARNING, "skipping " + instance.key(), e);
@@ -92,8 +93,10 @@ public final class GrpcResolver extends NameResolverProvider {
             if (watch != null && !watch.ended().isDone()) {
                 return;
             }
-            watch = client.observe(Query.prefix(name + "/")).forEach(page -> report(StatusOr.fromValue(
-                    page.keyValues().stream().flatMap(GrpcResolver::addressOf).toList())));
+            watch = client.observe(Query.prefix(name + "/"))
+                    .forEach(page -> report(StatusOr.fromValue(page.keyValues().stream()
+                            .flatMap(GrpcResolver::addressOf)
+                            .toList())));
             watch.ended().exceptionally(failure -> {
                 report(StatusOr.fromStatus(Status.UNAVAILABLE.withCause(failure)));
                 return null;

@@ -50,8 +50,10 @@ public final class LockAndQueue {
         enqueue(client, "/orders", "order-1");
         handleNext(client, "/orders", order -> {
             // The ledger has each order once, even if this runs again.
-            KeyValue ledger = client.update("/ledger", old -> old.filter(text -> text.lines().anyMatch(order::equals))
-                    .orElse(old.orElse("") + order + "\n"));
+            KeyValue ledger = client.update(
+                    "/ledger",
+                    old -> old.filter(text -> text.lines().anyMatch(order::equals))
+                            .orElse(old.orElse("") + order + "\n"));
             out.accept(order + " booked: " + ledger.value().contains(order));
         });
     }

@@ -74,7 +74,9 @@ class ExamplesTest {
             await().until(() -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
             client.put("services/store/a", "no instance");
             // The member is the gRPC server that is at hand.
-            client.put("services/store/b", "{\"Addr\":\"" + etcd.clientUris().get(0).getAuthority() + "\"}");
+            client.put(
+                    "services/store/b",
+                    "{\"Addr\":\"" + etcd.clientUris().get(0).getAuthority() + "\"}");
             await().until(() -> channel.getState(true) == ConnectivityState.READY);
         } finally {
             channel.shutdownNow();

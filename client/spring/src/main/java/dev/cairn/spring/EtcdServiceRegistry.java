@@ -5,6 +5,8 @@ import dev.cairn.client.KeptKey;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.serviceregistry.Registration;
 import org.springframework.cloud.client.serviceregistry.ServiceRegistry;
 
@@ -25,8 +27,8 @@ final class EtcdServiceRegistry implements ServiceRegistry<Registration>, AutoCl
     }
 
     @Override
-    public synchronized void register(Registration registration) {
-        Instance instance = Instance.of(registration);
+    public synchronized void register(@Nullable Registration registration) {
+        Instance instance = Instance.of(Objects.requireNonNull(registration));
         KeptKey known = kept.get(instance.key(prefix));
         if (known == null) {
             kept.put(instance.key(prefix), client.keep(instance.key(prefix), instance.json()));
@@ -36,8 +38,9 @@ final class EtcdServiceRegistry implements ServiceRegistry<Registration>, AutoCl
     }
 
     @Override
-    public synchronized void deregister(Registration registration) {
-        KeptKey known = kept.remove(Instance.of(registration).key(prefix));
+    public synchronized void deregister(@Nullable Registration registration) {
+        KeptKey known =
+                kept.remove(Instance.of(Objects.requireNonNull(registration)).key(prefix));
         if (known != null) {
             known.close();
         }
