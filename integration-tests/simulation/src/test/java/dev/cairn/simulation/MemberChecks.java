@@ -254,7 +254,9 @@ final class MemberChecks {
 
     void receives(Message message, long sentAt) {
         boolean follows = message.type() == MessageType.HEARTBEAT_RESP || message.type() == MessageType.APP_RESP;
-        if (follows && message.term() == status.term()) {
+        // A request for a read names the term that its sender had.
+        boolean asks = message.type() == MessageType.READ_INDEX && message.logTerm() == status.term();
+        if (asks || (follows && message.term() == status.term())) {
             followedAt.merge(message.from(), sentAt, Math::max);
         }
     }
