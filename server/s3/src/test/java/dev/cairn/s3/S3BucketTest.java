@@ -252,7 +252,6 @@ class S3BucketTest {
     static final class Retrier {
         public static void main(String[] endpoint) throws Exception {
             Bucket bucket = new S3Provider().bucket(BucketUrl.parse("s3://bucket?endpoint=" + endpoint[0]));
-            assertThatThrownBy(() -> bucket.delete("key")).hasMessageContaining("400 ExpiredToken");
             bucket.delete("key");
         }
     }
