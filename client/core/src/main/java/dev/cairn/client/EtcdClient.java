@@ -98,7 +98,9 @@ public interface EtcdClient extends AutoCloseable {
         Objects.requireNonNull(change, "change");
         return updateBytes(
                 key,
-                old -> change.apply(old.map(bytes -> new String(bytes, StandardCharsets.UTF_8)))
+                old -> Objects.requireNonNull(
+                                change.apply(old.map(bytes -> new String(bytes, StandardCharsets.UTF_8))),
+                                "the new value")
                         .getBytes(StandardCharsets.UTF_8));
     }
 

@@ -10,6 +10,7 @@ import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.TxnResult;
 import dev.cairn.clientcore.port.Backoff;
+import dev.cairn.gotext.GoDuration;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -106,6 +107,9 @@ final class AtomicUpdate {
                 .then(attempt.put(), Op.put(receipt, number).withLease(lease))
                 .otherwise(Op.get(Query.key(receipt)));
         while (true) {
+            if (leftNanos() <= 0) {
+                throw failure(new EtcdException(Reason.UNAVAILABLE, "the time was up before the write"));
+            }
             try {
                 // A frozen member must leave time to ask another one.
                 TxnResult result = within(Math.max(leftNanos() / 2, Math.min(leftNanos(), ATTEMPT_NANOS_MIN)))
@@ -131,11 +135,14 @@ final class AtomicUpdate {
     }
 
     private EtcdException failure(EtcdException last) {
+        String limit = leftNanos() > 0
+                ? ""
+                : "the update has timed out after " + GoDuration.format(client.caller.timeout()) + "; its last step: ";
         String advice = last.reason() == Reason.DENIED
                 ? "; an update needs to read and write " + key + " and the keys under " + RECEIPTS + key + "/"
                 : "";
         return new EtcdException(
-                possible.isEmpty() ? last.reason() : Reason.OUTCOME_UNKNOWN, last.getMessage() + advice);
+                possible.isEmpty() ? last.reason() : Reason.OUTCOME_UNKNOWN, limit + last.getMessage() + advice);
     }
 
     private long leftNanos() {

@@ -12,11 +12,14 @@ import dev.cairn.client.Page;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps one key in the store: it writes the key with a renewed lease, and begins again when the lease is lost or the
@@ -31,6 +34,11 @@ final class Keeper extends BackgroundActivity implements KeptKey {
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** In an outage, the revocation has taken the whole timeout before. */
+    private static final Duration EDIT_CHECK_LIMIT = Duration.ofSeconds(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
+
     private final ClientContext caller;
     private final String key;
     private final ClientThread.Timer pause;
@@ -43,7 +51,7 @@ final class Keeper extends BackgroundActivity implements KeptKey {
     private Op.Put put;
 
     /** The revision of the latest confirmed write. */
-    private long writtenRevision;
+    private volatile long writtenRevision;
 
     /** The newer values, oldest first: one for each waiting caller, and at most one whose caller has left. */
     private final List<Update> updates = new ArrayList<>();
@@ -230,11 +238,34 @@ final class Keeper extends BackgroundActivity implements KeptKey {
 
     @Override
     public void close() {
+        boolean wasOpen = !closed;
         closed = true;
         connection.thread.execute(this::abort);
         RenewedLease current = lease;
         if (current != null) {
             current.close();
+        }
+        if (wasOpen) {
+            deleteIfEdited();
+        }
+    }
+
+    /** An edit a moment ago has taken the key from its lease. A key that was created after the last write is not ours. */
+    private void deleteIfEdited() {
+        Txn txn = Txn.when(
+                        new Compare.OfField(key, Compare.Field.LEASE, Compare.Relation.EQUAL, 0),
+                        new Compare.OfField(
+                                key, Compare.Field.CREATE_REVISION, Compare.Relation.LESS, writtenRevision + 1),
+                        Compare.exists(key))
+                .then(Op.delete(key));
+        try {
+            var unused = new TimedOperation<>(
+                            caller,
+                            Call.repeatable(caller, KVGrpc.getTxnMethod(), ApiMessages.txn(txn)),
+                            EDIT_CHECK_LIMIT)
+                    .await();
+        } catch (EtcdException e) {
+            LOG.debug("cannot check whether {} was edited before its end", key, e);
         }
     }
 

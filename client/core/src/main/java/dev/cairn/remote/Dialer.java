@@ -107,7 +107,9 @@ final class Dialer {
      */
     ManagedChannel open(MemberUrl url, InetSocketAddress address, @Nullable SSLContext context) {
         MemberUrl named = url.secure() && tlsServerName != null ? new MemberUrl(true, tlsServerName, url.port()) : url;
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(address)
+        // gRPC would refuse the name in the address if it has an underscore.
+        InetSocketAddress literal = new InetSocketAddress(address.getAddress().getHostAddress(), address.getPort());
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(literal)
                 .overrideAuthority(authorityOf(named))
                 .eventLoopGroup(group)
                 .channelFactory(new SingleConnection(), InetSocketAddress.class)

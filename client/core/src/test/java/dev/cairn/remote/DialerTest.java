@@ -38,6 +38,25 @@ class DialerTest {
         }
     }
 
+    @Test
+    void shouldConnectToAHostWithAnUnderscore() throws Exception {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        Server server = NettyServerBuilder.forAddress(
+                        new InetSocketAddress(loopback, 0), InsecureServerCredentials.create())
+                .build()
+                .start();
+        Dialer dialer = new Dialer(() -> null, null, 1 << 20);
+        try {
+            InetSocketAddress named =
+                    new InetSocketAddress(InetAddress.getByAddress("etcd_1", loopback.getAddress()), server.getPort());
+            assertThat(connect(dialer.open(new MemberUrl(false, "etcd_1", server.getPort()), named, null)))
+                    .isEqualTo(ConnectivityState.READY);
+        } finally {
+            dialer.close(() -> {});
+            server.shutdownNow().awaitTermination();
+        }
+    }
+
     private static ConnectivityState connect(ManagedChannel channel) {
         Set<ConnectivityState> outcomes = Set.of(ConnectivityState.READY, ConnectivityState.TRANSIENT_FAILURE);
         return await().pollInterval(1, TimeUnit.MILLISECONDS).until(() -> channel.getState(true), outcomes::contains);

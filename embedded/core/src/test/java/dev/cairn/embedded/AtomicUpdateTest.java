@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException;
+import dev.cairn.client.KeptKey;
 import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.KeyValue;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An update takes effect exactly once, and a program can read it from its cache. */
+/** An update takes effect exactly once, a program can read it from its cache, and an edit does not outlast a kept key. */
 @Timeout(120)
 class AtomicUpdateTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();
@@ -87,6 +88,34 @@ class AtomicUpdateTest {
                 .isEqualTo(client.get("/n").orElseThrow())
                 .extracting(KeyValue::value, KeyValue::lease)
                 .containsExactly("2", lease);
+    }
+
+    @Test
+    void shouldSendNothingOnceItsTimeIsUp() {
+        client.put("/n", "1");
+        long end = System.nanoTime() + Duration.ofSeconds(3).toNanos();
+        assertThatThrownBy(() -> client.withTimeout(Duration.ofSeconds(2)).update("/n", old -> {
+                    await().until(() -> System.nanoTime() > end);
+                    return increment(old);
+                }))
+                .hasFieldOrPropertyWithValue("reason", EtcdException.Reason.UNAVAILABLE)
+                .hasMessageContaining("timed out after 2s");
+
+        assertThat(client.get("/n").orElseThrow().value()).isEqualTo("1");
+    }
+
+    @Test
+    void shouldDeleteAKeptKeyThatWasEditedJustBeforeItsEnd() {
+        for (int i = 0; i < 20; i++) {
+            KeptKey kept = client.keep("/kept", "own");
+            client.put("/kept", "edited");
+            kept.close();
+            assertThat(client.get("/kept")).isEmpty();
+        }
+        KeptKey kept = client.keep("/kept", "own");
+        client.put(Op.put("/kept", "of another owner").withLease(client.leases().grant(Duration.ofHours(1))));
+        kept.close();
+        assertThat(client.get("/kept")).isPresent();
     }
 
     @Test
