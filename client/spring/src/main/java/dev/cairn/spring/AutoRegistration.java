@@ -1,12 +1,17 @@
 package dev.cairn.spring;
 
 import dev.cairn.client.EtcdException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.cloud.client.discovery.event.InstancePreRegisteredEvent;
+import org.springframework.cloud.client.discovery.event.InstanceRegisteredEvent;
 import org.springframework.cloud.client.serviceregistry.AutoServiceRegistration;
 import org.springframework.cloud.client.serviceregistry.Registration;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
 
 /**
@@ -16,13 +21,22 @@ import org.springframework.context.SmartLifecycle;
 final class AutoRegistration implements AutoServiceRegistration, SmartLifecycle, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AutoRegistration.class);
 
+    /** Enough for an election. In an outage, waiting longer would only use up the time for the graceful shutdown. */
+    private static final long DEREGISTRATION_SECONDS = 3;
+
     private final EtcdServiceRegistry registry;
     private final Registration own;
     private final DiscoveryProperties properties;
+    private final ApplicationEventPublisher events;
     private final ScheduledExecutorService thread = Background.thread("etcd-registration");
     private volatile boolean running;
 
-    AutoRegistration(EtcdServiceRegistry registry, Registration own, DiscoveryProperties properties) {
+    AutoRegistration(
+            EtcdServiceRegistry registry,
+            Registration own,
+            DiscoveryProperties properties,
+            ApplicationEventPublisher events) {
+        this.events = events;
         this.registry = registry;
         this.own = own;
         this.properties = properties;
@@ -38,7 +52,7 @@ final class AutoRegistration implements AutoServiceRegistration, SmartLifecycle,
         }
         if (properties.failFast()) {
             try {
-                registry.register(own);
+                register();
             } catch (EtcdException e) {
                 throw new SetupException(
                         "The application cannot be registered: " + e.getMessage(),
@@ -53,10 +67,16 @@ final class AutoRegistration implements AutoServiceRegistration, SmartLifecycle,
         }
     }
 
-    private synchronized void keepTrying() {
+    private void register() {
+        events.publishEvent(new InstancePreRegisteredEvent(this, own));
+        registry.register(own);
+        events.publishEvent(new InstanceRegisteredEvent<>(this, properties));
+    }
+
+    private void keepTrying() {
         try {
             if (running) {
-                registry.register(own);
+                register();
             }
         } catch (EtcdException e) {
             LOG.warn("The application is not registered yet, and keeps trying: {}", e.getMessage());
@@ -67,12 +87,15 @@ final class AutoRegistration implements AutoServiceRegistration, SmartLifecycle,
     @Override
     public void stop() {
         running = false;
-        synchronized (this) {
-            registry.deregister(own);
-        }
         try {
+            // On that thread, it follows a registration that is under way.
+            thread.submit(() -> registry.deregister(own)).get(DEREGISTRATION_SECONDS, TimeUnit.SECONDS);
             // The other applications need a moment to learn of it.
             Thread.sleep(properties.shutdownDelay().toMillis());
+        } catch (TimeoutException | ExecutionException e) {
+            LOG.warn(
+                    "The application stops without having left the registry, where its key will expire: {}",
+                    e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

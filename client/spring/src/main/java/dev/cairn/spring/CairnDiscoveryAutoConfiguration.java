@@ -10,6 +10,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.serviceregistry.Registration;
 import org.springframework.cloud.commons.util.InetUtils;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.PropertySource;
@@ -36,8 +37,9 @@ public final class CairnDiscoveryAutoConfiguration {
 
     @Bean
     @ConditionalOnBooleanProperty(name = "spring.cloud.discovery.blocking.enabled", matchIfMissing = true)
-    EtcdDiscoveryClient etcdDiscoveryClient(EtcdClient client, DiscoveryProperties properties) {
-        return new EtcdDiscoveryClient(client, properties.prefix());
+    EtcdDiscoveryClient etcdDiscoveryClient(
+            EtcdClient client, DiscoveryProperties properties, ApplicationEventPublisher events) {
+        return new EtcdDiscoveryClient(client, properties.prefix(), events);
     }
 
     @Bean
@@ -61,8 +63,11 @@ public final class CairnDiscoveryAutoConfiguration {
             },
             matchIfMissing = true)
     AutoRegistration etcdAutoRegistration(
-            EtcdServiceRegistry registry, Registration own, DiscoveryProperties properties) {
-        return new AutoRegistration(registry, own, properties);
+            EtcdServiceRegistry registry,
+            Registration own,
+            DiscoveryProperties properties,
+            ApplicationEventPublisher events) {
+        return new AutoRegistration(registry, own, properties, events);
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -70,8 +75,9 @@ public final class CairnDiscoveryAutoConfiguration {
     @ConditionalOnBooleanProperty(name = "spring.cloud.discovery.reactive.enabled", matchIfMissing = true)
     static final class ReactiveConfiguration {
         @Bean
-        EtcdReactiveDiscoveryClient etcdReactiveDiscoveryClient(EtcdClient client, DiscoveryProperties properties) {
-            return new EtcdReactiveDiscoveryClient(new EtcdDiscoveryClient(client, properties.prefix()));
+        EtcdReactiveDiscoveryClient etcdReactiveDiscoveryClient(
+                EtcdClient client, DiscoveryProperties properties, ApplicationEventPublisher events) {
+            return new EtcdReactiveDiscoveryClient(new EtcdDiscoveryClient(client, properties.prefix(), events));
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.cairn.spring;
 import dev.cairn.client.Credentials;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdClientBuilder;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -45,6 +46,16 @@ final class Clients {
 
     static EtcdClient connect(
             CairnProperties properties, Supplier<@Nullable SslBundles> bundles, Supplier<Credentials> credentials) {
+        try {
+            return builder(properties, bundles, credentials).connect();
+        } catch (IllegalArgumentException | UncheckedIOException e) {
+            throw new SetupException(
+                    "The etcd client cannot be created: " + e.getMessage(), "Correct the properties under cairn.", e);
+        }
+    }
+
+    private static EtcdClientBuilder builder(
+            CairnProperties properties, Supplier<@Nullable SslBundles> bundles, Supplier<Credentials> credentials) {
         if (properties.node() != null) {
             throw new SetupException(
                     "cairn.node.* selects an embedded member, but its library is missing.",
@@ -85,7 +96,7 @@ final class Clients {
         if (properties.sessionTtl() != null) {
             builder.sessionTtl(properties.sessionTtl());
         }
-        return builder.connect();
+        return builder;
     }
 
     /** The supplier looks the bundle up for each connection, so a reloaded bundle takes effect. */

@@ -66,6 +66,11 @@ final class ConfigResolver implements ConfigDataLocationResolver<ConfigResolver.
                 new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
         CairnProperties connection = CairnProperties.of(binder);
         String named = location.getNonPrefixedValue(SCHEME);
+        if (named.replaceFirst("^https?://", "").contains("/")) {
+            throw new SetupException(
+                    "The import " + location + " is neither etcd: nor etcd:HOST:PORT.",
+                    "Choose the keys with " + ConfigProperties.PREFIX + ".prefixes.");
+        }
         Map<String, Object> endpoints = Map.of();
         if (!named.isEmpty() && connection.endpoints().isEmpty()) {
             endpoints = Map.of("cairn.endpoints", named);

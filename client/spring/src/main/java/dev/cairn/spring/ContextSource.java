@@ -13,6 +13,7 @@ import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.io.ByteArrayResource;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /** The properties of one context, such as {@code config/shop/}. Immutable. */
@@ -50,12 +51,20 @@ final class ContextSource extends MapPropertySource {
                         "spring.config.activate has no effect here; give the profile a context of its own");
             }
             return values;
+        } catch (MarkedYAMLException e) {
+            // Its message would show the lines, which may have secrets.
+            throw malformed(
+                    key,
+                    format,
+                    e.getProblem() + ", in line " + (e.getProblemMark().getLine() + 1));
         } catch (IOException | RuntimeException e) {
-            throw new SetupException(
-                    "The key " + key.key() + " is not valid " + format + ": " + e.getMessage(),
-                    "Correct its value.",
-                    e);
+            throw malformed(key, format, String.valueOf(e.getMessage()));
         }
+    }
+
+    private static SetupException malformed(KeyValue key, ConfigProperties.Format format, String why) {
+        return new SetupException(
+                "The key " + key.key() + " is not valid " + format + ": " + why, "Correct its value.");
     }
 
     private static Map<String, Object> yaml(KeyValue key) throws IOException {

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,6 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
+import org.springframework.context.ApplicationEventPublisher;
 
 /**
  * Finds instances in a cache of all services, which the first call loads. Later calls send no request. Thread-safe.
@@ -32,6 +35,7 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
 
     private final EtcdClient client;
     private final String prefix;
+    private final ApplicationEventPublisher events;
     private final Consumer<Boolean> quorumListener = this::contactChanged;
     private volatile @Nullable KeyCache cache;
 
@@ -42,7 +46,8 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
     private boolean inContact = true;
     private long contactNanos = System.nanoTime();
 
-    EtcdDiscoveryClient(EtcdClient client, String prefix) {
+    EtcdDiscoveryClient(EtcdClient client, String prefix, ApplicationEventPublisher events) {
+        this.events = events;
         this.client = client;
         this.prefix = prefix;
         client.addQuorumListener(quorumListener);
@@ -90,23 +95,30 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
             take(loaded.view());
             cache = loaded;
         }
-        var unused = loaded.updates()
-                .forEach(update -> take(update.view()))
-                .ended()
-                .whenComplete((none, failure) -> {
-                    // The next call loads the keys again, or fails.
-                    cache = null;
-                    loaded.close();
-                });
+        var unused = loaded.updates().forEach(this::follow).ended().whenComplete((none, failure) -> {
+            // The next call loads the keys again, or fails.
+            cache = null;
+            loaded.close();
+        });
     }
 
-    private synchronized void take(KeyCache.View view) {
+    /** A gateway looks for new services only after a heartbeat with another value. */
+    private void follow(KeyCache.Update update) {
+        if (take(update.view())) {
+            events.publishEvent(new HeartbeatEvent(this, update.view().revision()));
+        }
+    }
+
+    /** Returns whether the names of the services have changed. */
+    private synchronized boolean take(KeyCache.View view) {
+        Set<String> before = services.keySet();
         Map<KeyValue, Optional<Instance>> now = new LinkedHashMap<>();
         view.keyValues().values().forEach(key -> now.put(key, parsed.containsKey(key) ? parsed.get(key) : parse(key)));
         parsed = now;
         services = now.values().stream()
                 .flatMap(Optional::stream)
                 .collect(Collectors.groupingBy(Instance::service, Collectors.<ServiceInstance>toUnmodifiableList()));
+        return !before.equals(services.keySet());
     }
 
     private Optional<Instance> parse(KeyValue key) {

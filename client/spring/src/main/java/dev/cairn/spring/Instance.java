@@ -25,7 +25,9 @@ record Instance(String service, String id, String host, int port, Map<String, St
 
     Instance {
         if (service.isEmpty() || service.contains("/")) {
-            throw new IllegalArgumentException("the name of a service must be one part of a path: " + service);
+            throw new SetupException(
+                    "The name of a service must be one part of a path, but is \"" + service + "\".",
+                    "Correct spring.application.name, or set " + DiscoveryProperties.PREFIX + ".service-name.");
         }
         metadata = Collections.unmodifiableMap(new TreeMap<>(metadata));
     }

@@ -2,6 +2,7 @@ package dev.cairn.spring;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.util.StringUtils;
 
 /** A fault in the application's settings, which {@link SetupFailureAnalyzer} reports without a stack trace. */
 final class SetupException extends IllegalStateException {
@@ -15,7 +16,7 @@ final class SetupException extends IllegalStateException {
     }
 
     SetupException(String problem, String action, @Nullable Throwable cause) {
-        super(problem + " " + action, cause);
+        super(StringUtils.trimTrailingCharacter(problem, '.') + ". " + action, cause);
         this.problem = problem;
         this.action = action;
     }

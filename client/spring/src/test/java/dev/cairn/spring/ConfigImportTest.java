@@ -80,11 +80,12 @@ class ConfigImportTest {
         String yaml = "spring.cloud.etcd.config.format=yaml";
         try (var application = CloudApplication.start(etcd, IMPORT, yaml)) {
             assertThat(CloudApplication.currency(application)).isEqualTo("€");
-            etcd.client().put("config/shop/data", "shop: [currency");
+            etcd.client().put("config/shop/data", "password: [s3cret");
             await().until(() -> log.getAll().contains("The key config/shop/data is not valid YAML"));
             assertThat(application.getEnvironment().getProperty("shop.currency"))
                     .isEqualTo("€");
             assertThatThrownBy(() -> CloudApplication.start(etcd, IMPORT, yaml)).hasMessageContaining("not valid YAML");
+            assertThat(log).doesNotContain("s3cret");
 
             etcd.client().put("config/shop/data", "shop.currency: CHF");
             awaitCurrency(application, "CHF");
@@ -147,6 +148,14 @@ class ConfigImportTest {
     void shouldRefuseSettingsThatWouldHaveNoEffect(EmbeddedEtcd etcd) throws IOException {
         assertThatThrownBy(() -> CloudApplication.start(etcd, IMPORT, "spring.cloud.etcd.config.fromat=yaml"))
                 .hasStackTraceContaining("fromat");
+
+        assertThatThrownBy(() -> CloudApplication.start(etcd, IMPORT + "/config/shop"))
+                .isInstanceOf(SetupException.class);
+        assertThatThrownBy(() -> CloudApplication.start(IMPORT, "cairn.endpoints=ftp://a"))
+                .isInstanceOf(SetupException.class);
+        assertThatThrownBy(() -> CloudApplication.start(
+                        etcd, IMPORT, "cairn.tls.trusted-certificates=" + directory.resolve("none")))
+                .isInstanceOf(SetupException.class);
 
         Files.writeString(directory.resolve("application.properties"), IMPORT);
         Files.writeString(directory.resolve("application-prod.properties"), "cairn.key-prefix=/prod/");

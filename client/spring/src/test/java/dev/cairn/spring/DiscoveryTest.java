@@ -12,11 +12,14 @@ import dev.cairn.junit5.EtcdTest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
+import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
+import org.springframework.cloud.client.discovery.event.InstanceRegisteredEvent;
 import org.springframework.context.ConfigurableApplicationContext;
 
 @EtcdTest
@@ -61,6 +64,20 @@ class DiscoveryTest {
                 shop.stop();
                 await().until(() -> uris(caller, "shop").isEmpty());
             }
+        }
+    }
+
+    @Test
+    void shouldAnnounceItsRegistrationAndNewServices(EmbeddedEtcd etcd) {
+        try (var application = CloudApplication.start(etcd, PORT + 8080)) {
+            List<Object> events = new CopyOnWriteArrayList<>();
+            application.addApplicationListener(events::add);
+            application.restart();
+            assertThat(events).anyMatch(InstanceRegisteredEvent.class::isInstance);
+
+            assertThat(uris(application, "stock")).isEmpty();
+            etcd.client().put("services/stock/a", "{\"Addr\":\"127.0.0.2:7000\"}");
+            await().until(() -> events.stream().anyMatch(HeartbeatEvent.class::isInstance));
         }
     }
 
