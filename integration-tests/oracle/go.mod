@@ -1,9 +1,6 @@
 module dev.cairn/integration-tests/oracle
 
-go 1.27.0
-
-// etcd 3.7 is released with Go 1.26, whose defaults for TLS and HTTP are part of its behaviour.
-godebug default=go1.26
+go 1.26.0
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3

@@ -1,6 +1,6 @@
 module dev.cairn/integration-tests/oracle/conformance
 
-go 1.27.0
+go 1.26.0
 
 tool (
 	github.com/summerwind/h2spec/cmd/h2spec

@@ -1,6 +1,6 @@
 module dev.cairn/integration-tests/oracle/releases/v36
 
-go 1.27.0
+go 1.26.0
 
 tool (
 	go.etcd.io/etcd/etcdutl/v3

@@ -55,7 +55,7 @@ public interface V3Store {
      */
     CompletionStage<?> awaitRoom();
 
-    /** The client has disconnected, so a wait for room need not complete. */
+    /** The client has disconnected, so a wait for room fails. The request is counted until its reply ends. */
     default void abandon() {}
 
     /** Releases the reserved memory: the response was sent, or the client disconnected. Idempotent. */

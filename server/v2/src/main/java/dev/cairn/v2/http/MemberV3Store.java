@@ -55,7 +55,7 @@ public final class MemberV3Store implements V3Store {
     private final AuditLog audit;
 
     private ResponseReservation held;
-    private @Nullable Ticket awaited;
+    private Runnable endWait = () -> {};
     private boolean abandoned;
 
     /**
@@ -211,7 +211,10 @@ public final class MemberV3Store implements V3Store {
         if (ticket == null || abandoned) {
             return CompletableFuture.failedFuture(tooLarge());
         }
-        awaited = ticket;
+        endWait = () -> {
+            granted.completeExceptionally(tooLarge());
+            ticket.cancel();
+        };
         ticket.requestAndWake();
         return granted.thenRunAsync(() -> held = ResponseReservation.of(lanes, ticket), callbacks);
     }
@@ -219,9 +222,7 @@ public final class MemberV3Store implements V3Store {
     @Override
     public void abandon() {
         abandoned = true;
-        if (awaited != null) {
-            awaited.cancel();
-        }
+        endWait.run();
     }
 
     @Override
