@@ -5,7 +5,7 @@
 //
 // ETCD and CAIRN are the two launchers; each has its etcdutl beside it. It needs Linux, uses loopback and a temporary
 // directory, and runs at most three servers at a time. Rows go to standard error as they are measured, and the sorted
-// table to standard output. It exits with 1 if an operation failed or the answers differed.
+// table to standard output. It exits with 1 if Cairn failed a call or the answers differed.
 package main
 
 import (
@@ -17,6 +17,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -94,7 +95,8 @@ func cleanUp() {
 func attempt(what string, step func()) {
 	defer func() {
 		if failure := recover(); failure != nil {
-			failed = true
+			// etcd's proxy sometimes leaves a stream unanswered. That costs a row, and says nothing about Cairn.
+			failed = failed || !strings.HasPrefix(fmt.Sprint(failure), names[etcd]+": ")
 			fmt.Fprintf(os.Stderr, "FAILED %s: %v\n", what, failure)
 			for _, s := range started {
 				s.reportExit()
