@@ -17,7 +17,8 @@ class MemberV3StoreTest {
     private final MemoryAccount responses =
             MemoryPlan.ofHeap(64 << 20).withLimit(MemoryUse.RESPONSES, LIMIT).account(MemoryUse.RESPONSES);
 
-    /** A wait for memory makes no call. */
+    /** A wait for memory needs no calls, status or audit, so these are null. */
+    @SuppressWarnings("NullAway")
     private MemberV3Store ofNewConnection() {
         return new MemberV3Store(null, null, Runnable::run, Runnable::run, null, ResponseLanes.ofConnection(responses));
     }
