@@ -115,13 +115,14 @@ final class LeakCheck {
 
     /** Netty reports a lost buffer at the first allocation after the collector has queued the reference to it. */
     private static void findLostBuffers() throws InterruptedException {
-        ReferenceQueue<Object> queue = new ReferenceQueue<>();
-        Reference<Object> garbage = new WeakReference<>(new Object(), queue);
-        System.gc();
-        // Other references may follow this one by microseconds, and be missed. Only a second collection would exclude
-        // that, and it would double the cost of the check.
-        queue.remove(LIMIT.toMillis());
-        Reference.reachabilityFence(garbage);
+        // Other references of the first collection may be queued after ours, but before those of the second.
+        for (int collection = 0; collection < 2; collection++) {
+            ReferenceQueue<Object> queue = new ReferenceQueue<>();
+            Reference<Object> garbage = new WeakReference<>(new Object(), queue);
+            System.gc();
+            queue.remove(LIMIT.toMillis());
+            Reference.reachabilityFence(garbage);
+        }
         UnpooledByteBufAllocator.DEFAULT.directBuffer(1).release();
     }
 
