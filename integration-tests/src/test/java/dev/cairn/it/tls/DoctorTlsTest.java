@@ -53,6 +53,11 @@ class DoctorTlsTest {
             assertThat(doctor("--endpoints=https://" + target, "--cacert=" + other))
                     .contains("does not accept its certificate");
             assertThat(doctor("--endpoints=http://" + target)).contains("it expects TLS");
+            String plain = server.clientUrl();
+            String mistaken = plain.replace("http:", "https:");
+            assertThat(doctor("--endpoints=" + mistaken)).contains("it does not use TLS");
+            assertThat(doctor("--endpoints=" + plain + "," + mistaken))
+                    .contains("[endpoint-failing]", "it does not use TLS");
             assertThat(Etcdutl.ours("top", "--endpoints=https://" + target, "--cacert=" + other)
                             .err())
                     .contains("pass its authority with --cacert");

@@ -280,7 +280,9 @@ final class DiagnosisQuery {
             String endpoint = failure.getKey();
             if (!lacksCall(failure.getValue())
                     && !known.contains(cluster.url(endpoint).text())) {
-                findings.add(failing(endpoint, "does not respond", silence(endpoint, failure.getValue())));
+                Status status = failure.getValue();
+                findings.add(
+                        failing(endpoint, "does not respond", silence(endpoint, status, trouble(endpoint, status))));
             }
         }
         return findings;
@@ -359,7 +361,16 @@ final class DiagnosisQuery {
                 : Texts.printable(ClusterConnection.reason(status));
     }
 
-    private String silence(String endpoint, Status status) {
+    private TlsTrouble trouble(String endpoint, Status status) throws ConfigException {
+        return status.getCode() == Status.Code.DEADLINE_EXCEEDED || lacksCall(status)
+                ? TlsTrouble.NONE
+                : TlsTrouble.of(cluster.url(endpoint), cluster.hasCertificate(), status);
+    }
+
+    private String silence(String endpoint, Status status, TlsTrouble trouble) {
+        if (trouble != TlsTrouble.NONE) {
+            return trouble.mend() + ": " + reason(status);
+        }
         if (isOverloaded(endpoint)) {
             return "it runs, but is too busy to respond in time; try a longer --command-timeout";
         }
@@ -369,8 +380,8 @@ final class DiagnosisQuery {
         String reason = reason(status);
         return status.getCode() == Status.Code.UNAVAILABLE
                         && CLOSED.matcher(reason).find()
-                ? "it accepts the connection and closes it (" + reason + "), as a member does whose clients hold all"
-                        + " its file descriptors (its log says so), or a port for peers"
+                ? "it accepts the connection and closes it (" + reason + "); check that this is a port for clients,"
+                        + " and look for the reason in the member's log"
                 : reason;
     }
 
@@ -403,9 +414,7 @@ final class DiagnosisQuery {
         boolean responded = false;
         for (Map.Entry<String, Status> failure : failures.entrySet()) {
             Status.Code code = failure.getValue().getCode();
-            TlsTrouble trouble = code == Status.Code.DEADLINE_EXCEEDED || lacksCall(failure.getValue())
-                    ? TlsTrouble.NONE
-                    : TlsTrouble.of(cluster.url(failure.getKey()), cluster.hasCertificate(), failure.getValue());
+            TlsTrouble trouble = trouble(failure.getKey(), failure.getValue());
             if (trouble == TlsTrouble.EXPIRED) {
                 return only(FindingKind.EXPIRING_CERTIFICATE
                         .finding(Severity.CRITICAL, "The certificate of " + failure.getKey() + " is not valid now")
@@ -413,10 +422,7 @@ final class DiagnosisQuery {
             }
             responded |= trouble != TlsTrouble.NONE
                     || (code != Status.Code.DEADLINE_EXCEEDED && code != Status.Code.UNAVAILABLE);
-            reasons.add(failure.getKey() + ": "
-                    + (trouble == TlsTrouble.NONE
-                            ? silence(failure.getKey(), failure.getValue())
-                            : trouble.mend() + ": " + reason(failure.getValue())));
+            reasons.add(failure.getKey() + ": " + silence(failure.getKey(), failure.getValue(), trouble));
         }
         if (responded) {
             throw new CommandException(

@@ -7,11 +7,15 @@ import dev.cairn.crypto.tls.TlsFailure;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.transport.net.EndpointResolver;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** Tells wrong TLS options from an outage, and words a {@link TlsFailure} in terms of this tool's flags. */
 enum TlsTrouble {
@@ -34,7 +38,7 @@ enum TlsTrouble {
         return mend;
     }
 
-    /** May connect to the endpoint once more. */
+    /** May connect to the endpoint again. */
     static TlsTrouble of(EtcdUrl url, boolean hasCertificate, Status failure) {
         if (isUnreachable(failure)) {
             return NONE;
@@ -51,20 +55,36 @@ enum TlsTrouble {
             case NOT_TLS -> UNEXPECTED;
             case CLIENT_REFUSED, ALERT -> REFUSED;
             // With TLS 1.3, the client may notice the end of the connection before the alert that explains it.
-            case OTHER -> !hasCertificate && speaksTls(url) ? REFUSED : NONE;
+            case OTHER -> {
+                if (!hasCertificate && speaksTls(url)) {
+                    yield REFUSED;
+                }
+                // A member without TLS closes the connection, and sends nothing.
+                yield speaksPlainHttp2(url) ? UNEXPECTED : NONE;
+            }
         };
     }
 
     private static boolean speaksTls(EtcdUrl url) {
+        return probe(
+                url,
+                builder -> builder.sslContext(DialTls.ofSystem().forRpc()),
+                failure -> TlsFailure.of(failure).filter(TlsFailure::provesTls).isPresent());
+    }
+
+    private static boolean speaksPlainHttp2(EtcdUrl url) {
+        return probe(url, NettyChannelBuilder::usePlaintext, failure -> false);
+    }
+
+    /** Makes a call without credentials. Returns whether it got a connection, or else failed with this proof. */
+    private static boolean probe(
+            EtcdUrl url, UnaryOperator<NettyChannelBuilder> security, Predicate<StatusRuntimeException> proof) {
         if (url.unixSocket()) {
             return false;
         }
         ManagedChannel channel;
         try {
-            channel = EndpointResolver.of(url.text())
-                    .channel()
-                    .sslContext(DialTls.ofSystem().forRpc())
-                    .build();
+            channel = security.apply(EndpointResolver.of(url.text()).channel()).build();
         } catch (ConfigException e) {
             return false;
         }
@@ -74,7 +94,7 @@ enum TlsTrouble {
                     .diagnose(NoArguments.getDefaultInstance());
             return true;
         } catch (StatusRuntimeException e) {
-            return TlsFailure.of(e).filter(TlsFailure::provesTls).isPresent();
+            return channel.getState(false) == ConnectivityState.READY || proof.test(e);
         } finally {
             channel.shutdownNow();
         }

@@ -9,8 +9,8 @@ public enum FindingKind {
     UNREACHABLE(
             "Critical: no endpoint responds within --command-timeout.",
             Runbook.MEMBER_DOWN,
-            "Check the endpoints, the TLS options, DNS and the members' processes. etcd responds to no client if it"
-                    + " starts without a quorum. Cairn serves /diagnosis on its --listen-metrics-urls even then."),
+            "Check that the members run, and that --endpoints and the TLS options fit them. A member that has started"
+                    + " without a quorum also serves /diagnosis on its --listen-metrics-urls."),
     SPLIT_CLUSTER(
             "Critical: a member of another cluster responds at the peer URL of a member.",
             Runbook.LOST_QUORUM,
@@ -157,7 +157,8 @@ public enum FindingKind {
             Runbook.FREQUENT_ELECTIONS,
             "Check its CPU limit, other processes on its machine, swapping and its heap."),
     SLOW_NETWORK(
-            "Warning: round trips between two members are slow. The threshold is lower while the cluster is degraded.",
+            "Warning: round trips between two members are slow, and neither is short of CPU. The threshold is lower"
+                    + " while the cluster is degraded.",
             Runbook.FREQUENT_ELECTIONS,
             "Look for a saturated link, lost packets or a longer route."),
     UNSTABLE_CONTACT(

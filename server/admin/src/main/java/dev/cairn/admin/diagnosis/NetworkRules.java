@@ -20,9 +20,6 @@ final class NetworkRules {
     /** Such round trips are normal between regions, so they count only while calls fail or are slow. */
     private static final long NOTABLE_MICROS = 25_000;
 
-    /** The same limit if a member is short of CPU, which lengthens even its shortest round trip. */
-    private static final long STARVED_NOTABLE_MICROS = 75_000;
-
     // A host counts as losing packets if its retransmissions reach both limits.
     private static final long RESENT_SEGMENTS_MIN = 20;
     private static final long RESENT_PERCENT_MIN = 2;
@@ -60,15 +57,15 @@ final class NetworkRules {
                                             + cluster.name(link.getMember()) + ", which runs"
                                             + (link.getError().isEmpty() ? "" : ": " + link.getError()))));
                 }
-                boolean starved = ResourceRules.isStarved(one) || ResourceRules.isStarved(other);
                 // The average of the probes includes their waits for name servers.
                 boolean slowNames = NameRules.isSlow(one) || NameRules.isSlow(other);
                 List<Direction> timed = both.stream()
+                        .filter(each -> isPrompt(one) && isPrompt(other))
                         .filter(each -> !slowNames || each.link().getShortestTripMicros() > 0)
                         .toList();
                 ofPair.add(FindingKind.SLOW_NETWORK
                         .finding(Severity.WARNING, "The network between " + pair + " is slow")
-                        .addAllEvidence(slowness(timed, starved, clientsSuffer)));
+                        .addAllEvidence(slowness(timed, clientsSuffer)));
                 ofPair.add(FindingKind.UNSTABLE_CONTACT
                         .finding(Severity.WARNING, "The contact between " + pair + " breaks again and again")
                         .addAllEvidence(facts(
@@ -90,34 +87,34 @@ final class NetworkRules {
         return findings;
     }
 
+    /** A round trip includes the time that both members take to handle it, so only prompt ones measure the network. */
+    private static boolean isPrompt(MemberOverview member) {
+        return !member.getTimedOut() && !ResourceRules.isStarved(member);
+    }
+
     /**
      * The evidence for a slow network. Both members measure the same route, so if either finds it fast, the network is
      * not at fault.
      */
-    private static List<String> slowness(List<Direction> both, boolean starved, boolean clientsSuffer) {
-        long slowMicros = !clientsSuffer ? SLOW_MICROS : starved ? STARVED_NOTABLE_MICROS : NOTABLE_MICROS;
+    private static List<String> slowness(List<Direction> both, boolean clientsSuffer) {
+        long slowMicros = clientsSuffer ? NOTABLE_MICROS : SLOW_MICROS;
         List<Direction> measured = both.stream()
-                .filter(each -> each.link().getActive() && roundTripMicros(each.link(), starved) > 0)
+                .filter(each -> each.link().getActive() && roundTripMicros(each.link()) > 0)
                 .toList();
-        return measured.stream().allMatch(each -> roundTripMicros(each.link(), starved) >= slowMicros)
+        return measured.stream().allMatch(each -> roundTripMicros(each.link()) >= slowMicros)
                 ? facts(
                         measured,
                         link -> true,
-                        link -> " measures round trips of " + roundTripMicros(link, starved) / 1000 + " ms")
+                        link -> " measures round trips of " + roundTripMicros(link) / 1000 + " ms")
                 : List.of();
     }
 
     /**
-     * The round trip of a link; 0 if it is unknown. The shortest recent trip is preferred, because the average also
-     * includes waits for a CPU, even long after they have ended.
+     * The round trip of a link; 0 if it is unknown. The average also includes waits for a CPU, even long after they have
+     * ended, so it counts only if no trip has finished in time for the report.
      */
-    private static long roundTripMicros(PeerLink link, boolean starved) {
-        if (link.getShortestTripMicros() > 0) {
-            return link.getShortestTripMicros();
-        }
-        // If no trip finished in time for the report, only the average is left. Distrust it if a member is short of
-        // CPU, unless it is very high.
-        return starved && link.getRoundTripMicros() < 2 * SLOW_MICROS ? 0 : link.getRoundTripMicros();
+    private static long roundTripMicros(PeerLink link) {
+        return link.getShortestTripMicros() > 0 ? link.getShortestTripMicros() : link.getRoundTripMicros();
     }
 
     private static String lastStart(MemberOverview member) {

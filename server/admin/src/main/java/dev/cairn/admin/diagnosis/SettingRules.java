@@ -161,7 +161,7 @@ final class SettingRules {
                 .toList();
     }
 
-    /** Empty if the member has not reported the setting, as an older build does not. */
+    /** Empty if the member has not reported the setting. */
     private static String valueOf(SharedSetting setting, Vitals vitals) {
         return vitals.getSettingsList().stream()
                 .filter(each -> each.getFlag().equals(setting.flag()))

@@ -560,9 +560,18 @@ class DoctorTest {
         slow(minute(1).getWritesBuilder());
         assertThat(kinds()).containsExactly("member-starved", "slow-requests");
         link.setShortestTripMicros(200_000);
-        assertThat(kinds()).containsExactly("member-starved", "slow-network", "slow-requests");
-        link(2, 1).setActive(true).setShortestTripMicros(2000);
         assertThat(kinds()).containsExactly("member-starved", "slow-requests");
+        vitals(2).setProcessorWaitPercent(10);
+        assertThat(kinds()).containsExactly("slow-network", "slow-requests");
+        link(2, 1).setActive(true).setShortestTripMicros(2000);
+        assertThat(kinds()).containsExactly("slow-requests");
+    }
+
+    @Test
+    void shouldNotBlameTheNetworkForAMemberWhoseReportIsLate() {
+        link(1, 2).setActive(true).setRoundTripMicros(900_000);
+        silence(2).setTimedOut(true);
+        assertThat(kinds()).containsExactly("member-stuck");
     }
 
     @Test

@@ -25,15 +25,18 @@ import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.Router;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Both sides of the peer path on which members of Cairn report about themselves. etcd responds with 404. */
 public final class PeerReports implements MemberReports {
@@ -109,10 +112,7 @@ public final class PeerReports implements MemberReports {
                     rowOf(removed).setLearner(true).setRepairing(true).build()));
         }
         return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))
-                .thenApply(all -> rows.stream()
-                        .map(CompletableFuture::join)
-                        .map(this::withCertificates)
-                        .toList())
+                .thenApply(all -> rows.stream().map(CompletableFuture::join).toList())
                 .thenCompose(all -> request.getVitals() ? withMemberships(all) : completedFuture(all));
     }
 
@@ -232,14 +232,6 @@ public final class PeerReports implements MemberReports {
                         : row);
     }
 
-    private MemberOverview withCertificates(MemberOverview row) {
-        Member member = cluster.view().member(row.getId());
-        boolean unexplained = row.getVersion().isEmpty() && row.getObstacle() == Obstacle.NONE;
-        return unexplained && member != null && member.peerUrls().stream().anyMatch(client::failsOnCertificates)
-                ? row.toBuilder().setObstacle(Obstacle.CERTIFICATE).build()
-                : row;
-    }
-
     /** Asks all URLs at once, so that one that is cut off does not delay the response. */
     static <R> CompletableFuture<R> firstOf(Member member, Function<String, CompletableFuture<R>> request) {
         CompletableFuture<R> first = new CompletableFuture<>();
@@ -263,11 +255,25 @@ public final class PeerReports implements MemberReports {
                 : GoErrors.text(failure);
     }
 
-    private static MemberOverview silentRow(Member member, Throwable failure, long waitedNanos) {
+    private MemberOverview silentRow(Member member, Throwable failure, long waitedNanos) {
+        boolean timedOut = waitedNanos >= LIMIT.toNanos();
+        boolean refused = mayBeRefusedCertificate(failure, timedOut)
+                && member.peerUrls().stream().anyMatch(client::failsOnCertificates);
         return rowOf(member)
                 .setError(reason(failure))
-                .setTimedOut(waitedNanos >= LIMIT.toNanos())
+                .setTimedOut(timedOut)
+                .setObstacle(refused ? Obstacle.CERTIFICATE : Obstacle.NONE)
                 .build();
+    }
+
+    /**
+     * A member that refuses a certificate accepts the connection, and ends it at once. One that is short of CPU, or has
+     * stopped, may have ended an earlier connection in the same way, so that alone is no evidence.
+     */
+    static boolean mayBeRefusedCertificate(Throwable failure, boolean timedOut) {
+        return !timedOut
+                && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                        .noneMatch(ConnectException.class::isInstance);
     }
 
     private CompletableFuture<MemberOverview> read(Member member, PeerClient.Reply reply) {
