@@ -78,14 +78,7 @@ final class MemberOptions {
         flags.forEach((name, value) -> arguments.add("--" + name + "=" + value));
         Outcome outcome = CommandLine.read(arguments, Map.of());
         if (outcome instanceof Outcome.Exit exit) {
-            String reason = exit.notices().stream()
-                    .flatMap(notice -> notice.fields().stream())
-                    .filter(field -> field.key().equals("error"))
-                    .map(field -> field.value().toString())
-                    .findFirst()
-                    .or(() -> exit.stderr().lines().findFirst())
-                    .orElse("they do not start a server");
-            throw new EmbeddedEtcdException("invalid options: " + reason);
+            throw new EmbeddedEtcdException("invalid options: " + exit.reason());
         }
         ServerConfig config = ((Outcome.Start) outcome).config().embedded(heapBytes);
         if (config.advertiseClientUrls().stream().anyMatch(url -> !url.unixSocket() && url.port() == 0)) {

@@ -136,7 +136,8 @@ class EtcdutlTest {
         Command.Result ours = ours(arguments.toArray(String[]::new));
         Command.Result real = real(arguments.toArray(String[]::new));
         assertThat(ours.out()).as("%s of %s", arguments, file).isEqualTo(real.out());
-        assertThat(ours.err()).as("%s of %s", arguments, file).isEqualTo(real.err());
+        // Cairn adds a line that says what would be accepted.
+        assertThat(ours.err().replaceFirst("Hint: .*\n", "")).as("%s of %s", arguments, file).isEqualTo(real.err());
         assertThat(ours.exit()).isEqualTo(real.exit());
         Files.delete(copy);
     }

@@ -52,7 +52,10 @@ record Ending(int exit, List<String> causes) {
         if (!(CommandLine.read(arguments, environment) instanceof Outcome.Exit exit)) {
             return null;
         }
-        List<String> causes = new ArrayList<>(causes(exit.stderr()));
+        if (!exit.stderr().isEmpty()) {
+            return new Ending(exit.status(), causes(exit.stderr()));
+        }
+        List<String> causes = new ArrayList<>();
         for (ConfigNotice notice : exit.notices()) {
             String error = notice.fields().stream()
                     .filter(field -> field.key().equals("error"))

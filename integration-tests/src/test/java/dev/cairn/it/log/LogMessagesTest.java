@@ -60,8 +60,7 @@ class LogMessagesTest {
             "info serving client traffic insecurely; this is strongly discouraged!",
             "info notifying init daemon",
             "info successfully notified init daemon",
-            "warn Running http and grpc server on single port. This is not recommended for production.",
-            "warn simple token is not cryptographically signed");
+            "info Cairn is ready");
 
     private static final List<String> WORK = List.of(
             "warn apply request took too long",

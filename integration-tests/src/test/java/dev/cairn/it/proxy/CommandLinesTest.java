@@ -80,7 +80,10 @@ class CommandLinesTest {
 
         assertThat(ours.exit()).as("exit code of %s: %s", line, ours).isEqualTo(real.exit());
         assertThat(ours.out()).as("standard output of %s", line).isEqualTo(real.out());
-        assertThat(withoutLog(ours.err())).as("standard error of %s", line).isEqualTo(withoutLog(real.err()));
+        // Cairn adds a line that says what would be accepted.
+        assertThat(withoutLog(ours.err()).replaceFirst("\nHint: .*", ""))
+                .as("standard error of %s", line)
+                .isEqualTo(withoutLog(real.err()));
     }
 
     /** Unlike etcd's, the message also names the option. */

@@ -28,7 +28,7 @@ public record AuthTokenSettings(String kind, Map<String, String> options) {
         for (int i = 1; i < parts.length; i++) {
             String[] pair = parts[i].split("=", -1);
             if (pair.length != 2 || options.put(pair[0], pair[1]) != null) {
-                throw new ConfigException("invalid token option: " + GoText.quote(parts[i]));
+                throw new ConfigException("invalid token option: " + GoText.quote(parts[i]) + "; expected NAME=VALUE");
             }
         }
         return new AuthTokenSettings(parts[0], options);

@@ -41,8 +41,7 @@ public final class CommandLine {
     private Outcome read() {
         if (!arguments.isEmpty()
                 && (arguments.get(0).equals("gateway") || arguments.get(0).equals("grpc-proxy"))) {
-            return new Outcome.Exit(
-                    1, "", "Error: this distribution does not include " + arguments.get(0) + "\n", List.of());
+            return printed(1, new ConfigException("this distribution does not include " + arguments.get(0)), "");
         }
         int positional;
         try {
@@ -50,10 +49,11 @@ public final class CommandLine {
         } catch (HelpRequested e) {
             return new Outcome.Exit(0, HelpText.flags(), HelpText.usage(), List.of());
         } catch (ConfigException e) {
-            return new Outcome.Exit(2, "", e.getMessage() + "\n" + HelpText.usage(), List.of());
+            return printed(2, e, "Run 'etcd --help' for all flags.\n");
         }
         if (positional < arguments.size()) {
-            return failed(GoText.quote(arguments.get(positional)) + " is not a valid flag");
+            return failed(new ConfigException(
+                    GoText.quote(arguments.get(positional)) + " is not a valid flag", argumentHint(positional)));
         }
         if (values.get(Options.VERSION)) {
             return new Outcome.Exit(0, Release.versionText(), "", List.of());
@@ -63,8 +63,20 @@ public final class CommandLine {
             String file = flag.isEmpty() ? StrayCharacters.checkedVariable(environment, Options.CONFIG_FILE) : flag;
             return file.isEmpty() ? fromCommandLine() : fromFile(file);
         } catch (ConfigException e) {
-            return failed(e.getMessage());
+            return failed(e);
         }
+    }
+
+    /** The server takes no arguments but flags. */
+    private String argumentHint(int at) {
+        String word = arguments.get(at);
+        if (at > 0 && arguments.get(at - 1).matches("--?[a-z0-9-]+") && word.matches("(?i)true|false")) {
+            return "a boolean flag takes its value after an equals sign: " + arguments.get(at - 1) + "=" + word;
+        }
+        if (word.equals("help") || Program.ETCD.flags().contains("--" + word.split("=", -1)[0])) {
+            return "did you mean --" + word + "?";
+        }
+        return Program.ETCD.commandHint("", arguments.subList(at, arguments.size()), Program.ETCD.commands());
     }
 
     private Outcome fromCommandLine() throws ConfigException {
@@ -79,8 +91,7 @@ public final class CommandLine {
             FileReader.read(file, fromFile, notices);
             new IgnoredSettings(fromFile).checkBeside(values, environment);
         } catch (FileReader.BadUrl e) {
-            return new Outcome.Exit(
-                    e.status, "", e.getMessage() + "\nin the configuration file " + file + "\n", List.of());
+            return printed(e.status, e.error, "in the configuration file " + file + "\n");
         }
         notices.add(ConfigNotice.info(
                 "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
@@ -108,12 +119,13 @@ public final class CommandLine {
     private Outcome build(Values given, Validation.Source source) {
         String level = given.get(Options.LOG_LEVEL);
         if (!LogSettings.isLevel(level)) {
-            return new Outcome.Exit(2, "", "panic: unrecognized level: " + GoText.quote(level) + "\n", List.of());
+            String hint = "--log-level is debug, info, warn, error, panic or fatal";
+            return printed(2, new ConfigException("panic: unrecognized level: " + GoText.quote(level), hint), "");
         }
         try {
             Validation.check(given, source, notices);
         } catch (ConfigException e) {
-            Outcome.Exit exit = failed(e.getMessage());
+            Outcome.Exit exit = failed(e);
             if (!Validation.ADVERTISE_MISSING.equals(e.getMessage())) {
                 return exit;
             }
@@ -126,7 +138,7 @@ public final class CommandLine {
             Validation.checkAtStart(given);
             TlsProtections.check(given, source);
         } catch (ConfigException e) {
-            notices.add(ConfigNotice.fatal("failed to start", "error", e.getMessage()));
+            notices.add(ConfigNotice.refusal("failed to start", e));
             return new Outcome.Exit(1, "", "", notices);
         }
         Validation.addDefaultNotices(given, source, notices);
@@ -134,14 +146,21 @@ public final class CommandLine {
         return new Outcome.Start(new ServerConfig(given, notices));
     }
 
-    private Outcome.Exit failed(String reason) {
+    private Outcome.Exit failed(ConfigException error) {
         List<ConfigNotice> lines = new ArrayList<>(notices);
         lines.add(running());
-        lines.add(
-                configFile.isEmpty()
-                        ? ConfigNotice.warn("failed to verify flags", "error", reason)
-                        : ConfigNotice.warn("failed to verify flags", "error", reason, "path", configFile));
+        lines.add(refusal(error));
         return new Outcome.Exit(1, "", "", lines);
+    }
+
+    /** For the errors that etcd prints as plain text. The runbooks look for a fatal line, so the log gets one too. */
+    private Outcome.Exit printed(int status, ConfigException error, String after) {
+        return new Outcome.Exit(status, "", error.lines() + "\n" + after, List.of(refusal(error)));
+    }
+
+    private ConfigNotice refusal(ConfigException error) {
+        ConfigNotice line = ConfigNotice.refusal("failed to verify flags", error);
+        return configFile.isEmpty() ? line : line.with("path", configFile);
     }
 
     private ConfigNotice running() {
@@ -187,7 +206,7 @@ public final class CommandLine {
             }
             String body = argument.substring(argument.startsWith("--") ? 2 : 1);
             if (body.startsWith("-") || body.startsWith("=")) {
-                throw new ConfigException("bad flag syntax: " + argument);
+                throw new ConfigException("bad flag syntax: " + argument, "expected --NAME or --NAME=VALUE");
             }
             at++;
             int equals = body.indexOf('=');
@@ -198,7 +217,10 @@ public final class CommandLine {
                 if (name.equals("help") || name.equals("h")) {
                     throw new HelpRequested();
                 }
-                throw new ConfigException("flag provided but not defined: -" + name + FormerFlags.advice(name));
+                throw new ConfigException(
+                        "flag provided but not defined: -" + name,
+                        FormerFlags.hint(name)
+                                .orElseGet(() -> Program.ETCD.flagHint("--" + name, Program.ETCD.flags())));
             }
             if (option.kind.standsAlone()) {
                 putBoolean(option, value);
@@ -206,7 +228,7 @@ public final class CommandLine {
             }
             if (value == null) {
                 if (at == arguments.size()) {
-                    throw new ConfigException("flag needs an argument: -" + name);
+                    throw new ConfigException("flag needs an argument: -" + name, option.help);
                 }
                 value = arguments.get(at++);
             }
@@ -215,8 +237,7 @@ public final class CommandLine {
                 boolean keeps = value.isEmpty() && option.kind == Option.Kind.URLS;
                 values.put(option, keeps ? values.get(option) : option.parse(value));
             } catch (ConfigException e) {
-                throw new ConfigException(
-                        "invalid value " + GoText.quote(value) + " for flag -" + name + ": " + e.getMessage());
+                throw e.at("invalid value " + GoText.quote(value) + " for flag -" + name);
             }
         }
         return at;
@@ -227,8 +248,7 @@ public final class CommandLine {
         try {
             values.put(option, option.parse(text));
         } catch (ConfigException e) {
-            throw new ConfigException(
-                    "invalid boolean value " + GoText.quote(text) + " for -" + option.name + ": " + e.getMessage());
+            throw e.at("invalid boolean value " + GoText.quote(text) + " for -" + option.name);
         }
     }
 
@@ -237,7 +257,7 @@ public final class CommandLine {
      * null.
      */
     private @Nullable Outcome readEnvironment() throws ConfigException {
-        String error = null;
+        ConfigException error = null;
         Map<String, String> unknown = new TreeMap<>();
         for (Map.Entry<String, String> entry : environment.entrySet()) {
             if (entry.getKey().startsWith(PREFIX)) {
@@ -291,24 +311,32 @@ public final class CommandLine {
                             variable));
                 }
             } catch (ConfigException e) {
-                error = "invalid value " + GoText.quote(text) + " for " + variable + ": " + e.getMessage();
+                error = e.at("invalid value " + GoText.quote(text) + " for " + variable);
                 if (option.section == Option.Section.BACKUPS || option.section == Option.Section.OPERATIONS) {
-                    error += "; unlike etcd, Cairn reads this variable, so unset it if it is for another program";
+                    error = new ConfigException(
+                            error.getMessage()
+                                    + "; unlike etcd, Cairn reads this variable, so unset it if it is for another program",
+                            e.hint());
                 }
             }
         }
-        for (Map.Entry<String, String> entry : unknown.entrySet()) {
-            // Nothing tells whether the value is a secret, as that of ETCD_ROOT_PASSWORD is.
-            notices.add(ConfigNotice.warn(
-                    "unrecognized environment variable",
-                    "environment-variable",
-                    entry.getKey() + (entry.getValue().isEmpty() ? "=" : "=***")));
-        }
+        unknown.forEach((name, value) -> notices.add(unrecognized(name, value)));
         if (error != null) {
             return failed(error);
         }
         new IgnoredSettings(values).checkUnknownVariables(unknown);
         return null;
+    }
+
+    private static ConfigNotice unrecognized(String name, String value) {
+        // Nothing tells whether the value is a secret, as that of ETCD_ROOT_PASSWORD is.
+        ConfigNotice line = ConfigNotice.warn(
+                "unrecognized environment variable", "environment-variable", name + (value.isEmpty() ? "=" : "=***"));
+        return UnknownKeys.misspelt(name.substring(PREFIX.length()), name.contains("PEER"))
+                .map(Option::environmentName)
+                .filter(meant -> !meant.equals(name))
+                .map(meant -> line.with("hint", "did you mean " + meant + "?"))
+                .orElse(line);
     }
 
     /** A value for the log, without a password of its own or in a URL. */

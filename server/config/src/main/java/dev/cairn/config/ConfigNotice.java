@@ -27,6 +27,19 @@ public record ConfigNotice(Severity severity, String message, List<Field> fields
         fields = List.copyOf(fields);
     }
 
+    /** The same line with one more field. */
+    public ConfigNotice with(String key, Object value) {
+        List<Field> more = new ArrayList<>(fields);
+        more.add(new Field(key, value));
+        return new ConfigNotice(severity, message, more);
+    }
+
+    /** The line with which a member refuses to start. */
+    static ConfigNotice refusal(String message, ConfigException error) {
+        ConfigNotice line = fatal(message, "error", error.getMessage());
+        return error.hint().isEmpty() ? line : line.with("hint", error.hint());
+    }
+
     static ConfigNotice info(String message, Object... keysAndValues) {
         return new ConfigNotice(Severity.INFO, message, fields(keysAndValues));
     }

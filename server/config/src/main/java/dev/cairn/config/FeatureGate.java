@@ -1,5 +1,8 @@
 package dev.cairn.config;
 
+import java.util.List;
+import java.util.stream.Stream;
+
 /** The gates of {@code --feature-gates}, with etcd's names, stages and defaults. */
 public enum FeatureGate {
     COMPACT_HASH_CHECK(
@@ -83,12 +86,11 @@ public enum FeatureGate {
                 || this == PRIORITY_REQUEST;
     }
 
-    static boolean isKnown(String name) {
-        for (FeatureGate gate : values()) {
-            if (gate.gateName.equals(name)) {
-                return true;
-            }
-        }
-        return name.equals(Stage.ALPHA.all) || name.equals(Stage.BETA.all);
+    /** All that {@code --feature-gates} can set. */
+    static List<String> names() {
+        return Stream.concat(
+                        Stream.of(values()).map(FeatureGate::gateName),
+                        Stream.of(Stage.values()).map(Stage::all))
+                .toList();
     }
 }

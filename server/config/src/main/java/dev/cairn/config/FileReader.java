@@ -58,8 +58,11 @@ final class FileReader {
         /** etcd's exit status: 2 for an invalid origin, where etcd panics, otherwise 1. */
         final int status;
 
-        BadUrl(String message, int status) {
-            super(message);
+        final ConfigException error;
+
+        BadUrl(ConfigException error, int status) {
+            super(error);
+            this.error = error;
             this.status = status;
         }
     }
@@ -149,7 +152,9 @@ final class FileReader {
                 Object inner = find(section, key.substring(dot + 1));
                 found = inner == null ? found : inner;
             } else {
-                throw new ConfigException(TYPE_ERROR + typeOf(value) + " into field " + first + " of type struct");
+                throw new ConfigException(
+                        TYPE_ERROR + typeOf(value) + " into field " + first + " of type struct",
+                        first + ": expected a section of indented keys");
             }
         }
         return found;
@@ -212,17 +217,18 @@ final class FileReader {
     private static Object parse(Option<?> option, String text) throws ConfigException, BadUrl {
         try {
             return option.parse(text);
-        } catch (ConfigException e) {
+        } catch (ConfigException refused) {
+            ConfigException e = new ConfigException(refused.getMessage(), hint(option));
             switch (option.kind) {
-                case ORIGINS -> throw new BadUrl("panic: new UniqueURLs should never fail: " + e.getMessage(), 2);
+                case ORIGINS -> throw new BadUrl(e.at("panic: new UniqueURLs should never fail"), 2);
                 case URLS -> {
                     // For invalid advertised client URLs etcd names the peer URLs. Tools match this line.
                     String shown = option == Options.ADVERTISE_CLIENT_URLS ? "advertise-peer-urls" : option.name;
-                    throw new BadUrl("unexpected error setting up " + shown + ": " + e.getMessage(), 1);
+                    throw new BadUrl(e.at("unexpected error setting up " + shown), 1);
                 }
                 case CHOICE -> {
                     if (option == Options.INITIAL_CLUSTER_STATE) {
-                        throw new ConfigException("unexpected clusterState " + GoText.quote(text));
+                        throw new ConfigException("unexpected clusterState " + GoText.quote(text), e.hint());
                     }
                     // An unknown value of v2-deprecation counts as the default, and a warning says so.
                     return text;
@@ -263,7 +269,8 @@ final class FileReader {
         List<String> texts = new ArrayList<>();
         for (Object element : list) {
             if (!(element instanceof String text)) {
-                throw new ConfigException(TYPE_ERROR + typeOf(element) + field(option, key) + " of type string");
+                throw new ConfigException(
+                        TYPE_ERROR + typeOf(element) + field(option, key) + " of type string", hint(option));
             }
             StrayCharacters.check(key, text);
             texts.add(text);
@@ -273,7 +280,13 @@ final class FileReader {
 
     private static ConfigException wrongType(Option<?> option, String key, Object value) {
         return new ConfigException(
-                TYPE_ERROR + describe(option, value) + field(option, key) + " of type " + typeName(option));
+                TYPE_ERROR + describe(option, value) + field(option, key) + " of type " + typeName(option),
+                hint(option));
+    }
+
+    /** It names the key, because etcd's message may name another one, or none. */
+    private static String hint(Option<?> option) {
+        return option.fileKey + ": " + option.hint();
     }
 
     /** The value is part of the message only where a number was expected. */

@@ -1,6 +1,7 @@
 package dev.cairn.config;
 
 import java.util.Map;
+import java.util.Optional;
 
 /** Replacements of the flags that etcd removed after 3.6. Stateless. */
 final class FormerFlags {
@@ -17,16 +18,15 @@ final class FormerFlags {
 
     private FormerFlags() {}
 
-    /** The replacement, to be appended to the error message; empty if the name was never a flag. */
-    static String advice(String name) {
+    /** Names the replacement; empty if the name was never a flag. */
+    static Optional<String> hint(String name) {
         if (!name.startsWith(EXPERIMENTAL)) {
-            return "";
+            return Optional.empty();
         }
         String rest = name.substring(EXPERIMENTAL.length());
-        FeatureGate gate = GATES.get(rest);
-        if (gate != null) {
-            return " (replaced by --feature-gates=" + gate.gateName() + "=true)";
-        }
-        return Options.byName(rest) == null ? "" : " (replaced by --" + rest + ")";
+        return Optional.ofNullable(GATES.get(rest))
+                .map(gate -> "feature-gates=" + gate.gateName() + "=true")
+                .or(() -> Optional.ofNullable(Options.byName(rest)).map(option -> option.name))
+                .map(flag -> "etcd 3.7 has replaced it by --" + flag);
     }
 }

@@ -18,6 +18,9 @@ public final class GoSyntax {
 
     public static final String RANGE = "value out of range";
 
+    static final String BOOL_HINT = "expected true or false";
+    static final String DURATION_HINT = "expected a duration with a unit, such as 500ms, 30s or 1h30m";
+
     private static final BigInteger UINT64_MAX = BigInteger.ONE.shiftLeft(64).subtract(BigInteger.ONE);
     private static final BigInteger INT64_MAX = BigInteger.valueOf(Long.MAX_VALUE);
     private static final BigInteger INT64_MIN = BigInteger.valueOf(Long.MIN_VALUE);
@@ -29,7 +32,7 @@ public final class GoSyntax {
         return switch (text) {
             case "1", "t", "T", "true", "TRUE", "True" -> true;
             case "0", "f", "F", "false", "FALSE", "False" -> false;
-            default -> throw new ConfigException(SYNTAX);
+            default -> throw new ConfigException(SYNTAX, BOOL_HINT);
         };
     }
 
@@ -48,11 +51,11 @@ public final class GoSyntax {
      */
     public static long unsigned(String text) throws ConfigException {
         if (text.startsWith("+") || text.startsWith("-")) {
-            throw new ConfigException(SYNTAX);
+            throw new ConfigException(SYNTAX, "expected a whole number without a sign");
         }
         BigInteger value = magnitude(text);
         if (value.compareTo(UINT64_MAX) > 0) {
-            throw new ConfigException(RANGE);
+            throw new ConfigException(RANGE, "expected at most " + UINT64_MAX);
         }
         return value.min(INT64_MAX).longValue();
     }
@@ -60,7 +63,7 @@ public final class GoSyntax {
     public static long unsigned32(String text) throws ConfigException {
         long value = unsigned(text);
         if (value > 0xffff_ffffL) {
-            throw new ConfigException(RANGE);
+            throw new ConfigException(RANGE, "expected at most " + 0xffff_ffffL);
         }
         return value;
     }
@@ -68,13 +71,14 @@ public final class GoSyntax {
     /** Rewords an error of this class as a function of Go's package strconv does. */
     public static ConfigException strconvError(String function, String text, ConfigException error) {
         String reason = RANGE.equals(error.getMessage()) ? "value out of range" : "invalid syntax";
-        return new ConfigException("strconv." + function + ": parsing " + GoText.quote(text) + ": " + reason);
+        return new ConfigException(
+                "strconv." + function + ": parsing " + GoText.quote(text) + ": " + reason, error.hint());
     }
 
     public static long signed(String text) throws ConfigException {
         BigInteger value = whole(text);
         if (value.compareTo(INT64_MAX) > 0 || value.compareTo(INT64_MIN) < 0) {
-            throw new ConfigException(RANGE);
+            throw new ConfigException(RANGE, "expected a number that fits into 64 bits");
         }
         return value.longValue();
     }
@@ -106,17 +110,17 @@ public final class GoSyntax {
                 || (digits.startsWith("_") && !prefixed)
                 || digits.startsWith("-")
                 || digits.startsWith("+")) {
-            throw new ConfigException(SYNTAX);
+            throw new ConfigException(SYNTAX, "expected a whole number without a unit");
         }
         String bare = digits.replace("_", "");
         // More than 64 binary digits are out of range in every base. The bound limits the cost of a hostile argument.
         if (bare.length() > 80) {
-            throw new ConfigException(RANGE);
+            throw new ConfigException(RANGE, "expected a number that fits into 64 bits");
         }
         try {
             return new BigInteger(bare, radix);
         } catch (NumberFormatException e) {
-            throw new ConfigException(SYNTAX);
+            throw new ConfigException(SYNTAX, "expected a whole number without a unit");
         }
     }
 
@@ -130,7 +134,7 @@ public final class GoSyntax {
         try {
             return GoDuration.parse(text);
         } catch (ParseException e) {
-            throw new ConfigException(String.valueOf(e.getMessage()));
+            throw new ConfigException(String.valueOf(e.getMessage()), DURATION_HINT);
         }
     }
 }

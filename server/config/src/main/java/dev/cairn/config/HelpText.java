@@ -7,19 +7,19 @@ import dev.cairn.config.Option.Section;
 final class HelpText {
     private HelpText() {}
 
-    /** Printed to standard error for {@code --help} and after every command-line error. */
+    /** Printed to standard error for {@code --help}. */
     static String usage() {
         return """
                 Usage:
 
                   etcd [flags]
-                    Start an etcd server.
+                    Start Cairn, a server for etcd's clients and clusters.
 
                   etcd --version
-                    Show the version of etcd.
+                    Show the version of Cairn, and the version of etcd that it implements.
 
                   etcd -h | --help
-                    Show the help information about etcd.
+                    Show this help.
 
                   etcd --config-file
                     Path to the server configuration file. If it is given, all other flags and ETCD_*
@@ -27,6 +27,11 @@ final class HelpText {
                     Durations in the file are in nanoseconds (600000000000 for 10m), but heartbeat-interval
                     and election-timeout are in milliseconds.
 
+                  etcd gateway start
+                    Start a TCP proxy for a cluster.
+
+                  etcd grpc-proxy start
+                    Start a gRPC proxy for a cluster.
                 """;
     }
 
@@ -45,7 +50,18 @@ final class HelpText {
             }
         }
         text.append("\nUnsafe features may break the guarantees of the consensus protocol.\n");
-        return text.toString();
+        return text.append(footer()).toString();
+    }
+
+    /** It comes last, because the end of so long a text is what stays on the screen. */
+    private static String footer() {
+        return """
+
+                This is %s, which implements etcd %s.
+                Each flag is also a variable, such as ETCD_DATA_DIR. CAIRN_JAVA_OPTS holds options for the JVM.
+                etcdctl reads and writes keys. 'etcdutl doctor' says what is wrong with a cluster.
+                %s
+                """.formatted(Release.ownVersion(), Release.ETCD_VERSION, Manual.sentence());
     }
 
     private static void append(StringBuilder text, Option<?> option) {

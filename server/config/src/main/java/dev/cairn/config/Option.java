@@ -138,8 +138,42 @@ final class Option<T> {
         };
     }
 
-    /** Parses a value from the command line or a variable. The exception's message is only the reason. */
+    /** Parses a value from the command line or a variable. The exception's message does not name the option. */
     Object parse(String text) throws ConfigException {
+        try {
+            return parseKind(text);
+        } catch (ConfigException e) {
+            throw new ConfigException(e.getMessage(), e.getMessage().endsWith(GoSyntax.RANGE) ? e.hint() : hint());
+        }
+    }
+
+    /** Says which values the option accepts. */
+    String hint() {
+        return switch (kind) {
+            case STRING -> "expected text, which may need quotes in a file";
+            case BOOL, IGNORED -> GoSyntax.BOOL_HINT;
+            case UNSIGNED, UNSIGNED_32 -> numberHint("a whole number from 0");
+            case SIGNED -> numberHint("a whole number");
+            case DURATION -> GoSyntax.DURATION_HINT;
+            case URLS, ORIGINS ->
+                "expected URLs with a scheme and a port, separated by commas, such as "
+                        + (defaultText.isEmpty() ? "http://localhost:2379" : defaultText);
+            case HOSTS -> "expected one text with names separated by commas";
+            case STRINGS -> "expected a list of texts, such as [a, b]";
+            case CHOICE -> "expected one of " + String.join(", ", choices);
+            case GATES ->
+                "expected NAME=true or NAME=false, separated by commas; the names are "
+                        + String.join(", ", FeatureGate.names());
+        };
+    }
+
+    /** The help text has the unit. */
+    private String numberHint(String number) {
+        return "expected " + number + " without a unit. " + help
+                + (name.contains("bytes") ? " 1 MiB is 1048576, and 1 GiB is 1073741824." : "");
+    }
+
+    private Object parseKind(String text) throws ConfigException {
         return switch (kind) {
             case STRING, IGNORED -> text;
             case BOOL -> GoSyntax.bool(text);
@@ -225,7 +259,7 @@ final class Option<T> {
         }
         // As in etcd, names are checked after all parts have been parsed.
         for (String gate : gates.keySet()) {
-            if (!FeatureGate.isKnown(gate)) {
+            if (!FeatureGate.names().contains(gate)) {
                 throw new ConfigException("unrecognized feature gate: " + gate);
             }
         }

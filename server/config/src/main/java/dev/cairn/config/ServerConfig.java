@@ -56,10 +56,7 @@ public final class ServerConfig {
 
     /** The same configuration for a member that shares its JVM, and takes this much of the heap for its own. */
     public ServerConfig embedded(long heapBytes) {
-        List<ConfigNotice> relevant = notices.stream()
-                .filter(notice -> !notice.message().equals(Validation.SINGLE_PORT))
-                .toList();
-        return new ServerConfig(values, relevant, dataFiles, heapBytes);
+        return new ServerConfig(values, notices, dataFiles, heapBytes);
     }
 
     /** The same configuration without a listener for clients, which no flag can ask for. */

@@ -150,9 +150,9 @@ final class UnknownKeys {
     /** How far a name is from the option's flag, variable or key, whichever is nearest. */
     private static int mistakes(String name, Option<?> option) {
         return Math.min(
-                editDistance(
+                Spelling.distance(
                         name.startsWith("etcd") ? name.substring("etcd".length()) : name, lastLetters(option.name)),
-                editDistance(name, lastLetters(Objects.requireNonNullElse(option.fileKey, option.name))));
+                Spelling.distance(name, lastLetters(Objects.requireNonNullElse(option.fileKey, option.name))));
     }
 
     private static String lastLetters(String key) {
@@ -185,25 +185,7 @@ final class UnknownKeys {
             return Optional.of(flag.fileKey);
         }
         return known.stream()
-                .min(Comparator.comparingInt(each -> editDistance(key, each)))
-                .filter(each -> editDistance(key, each) <= key.length() / 2);
-    }
-
-    /** The Levenshtein distance. */
-    private static int editDistance(String from, String to) {
-        int[] row = new int[to.length() + 1];
-        for (int j = 0; j < row.length; j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= from.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j < row.length; j++) {
-                int replaced = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
-            }
-        }
-        return row[to.length()];
+                .min(Comparator.comparingInt(each -> Spelling.distance(key, each)))
+                .filter(each -> Spelling.distance(key, each) <= key.length() / 2);
     }
 }

@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * Stateless; its only I/O is a look-up of the host's address.
  */
 final class Validation {
-    static final String SINGLE_PORT =
-            "Running http and grpc server on single port. This is not recommended for production.";
-
     static final String ADVERTISE_MISSING =
             "--advertise-client-urls is required when --listen-client-urls is set explicitly";
+
+    private static final String LOGGER_HINT = "the only value of --logger is zap";
+    private static final String MODE_HINT = "--auto-compaction-mode is periodic or revision";
 
     private static final long ELECTION_MILLIS_MAX = 50_000;
     /** The longest period that fits into a long as nanoseconds. */
@@ -58,9 +58,6 @@ final class Validation {
         logging(values, source);
         bindable(values.get(Options.LISTEN_PEER_URLS));
         bindable(values.get(Options.LISTEN_CLIENT_URLS));
-        if (values.get(Options.LISTEN_CLIENT_HTTP_URLS).isEmpty()) {
-            notices.add(ConfigNotice.warn(SINGLE_PORT));
-        }
         bindable(values.get(Options.LISTEN_CLIENT_HTTP_URLS));
         bindable(values.get(Options.LISTEN_METRICS_URLS));
         hosts(values);
@@ -80,7 +77,7 @@ final class Validation {
         ConsoleMode.parse(values.get(Options.CONSOLE));
         AuditSettings.of(values);
         v2Discovery(values, notices);
-        if (values.get(Options.NAME).equals(Options.NAME.defaultValue())) {
+        if (values.get(Options.NAME).equals(Options.NAME.defaultValue()) && hasPeers(values, source)) {
             notices.add(ConfigNotice.warn(
                     "it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple members have the same default name",
                     "name",
@@ -91,9 +88,14 @@ final class Validation {
                 && values.get(Options.DISCOVERY).isEmpty()
                 && values.get(Options.DISCOVERY_FALLBACK).equals("proxy")) {
             throw new ConfigException(
-                    "v2 proxy is deprecated, and --discovery-fallback can't be configured as \"proxy\"");
+                    "v2 proxy is deprecated, and --discovery-fallback can't be configured as \"proxy\"",
+                    "leave that flag out");
         }
         effects(values, notices);
+    }
+
+    private static boolean hasPeers(Values values, Source source) {
+        return discovers(values, source) || values.get(Options.INITIAL_CLUSTER).contains(",");
     }
 
     /**
@@ -111,15 +113,16 @@ final class Validation {
     private static void logging(Values values, Source source) throws ConfigException {
         String logger = values.get(Options.LOGGER);
         if (logger.equals("capnslog")) {
-            throw new ConfigException("--logger=capnslog is removed in v3.5");
+            throw new ConfigException("--logger=capnslog is removed in v3.5", LOGGER_HINT);
         }
         if (!logger.equals("zap")) {
-            throw new ConfigException("unknown logger option " + GoText.quote(logger));
+            throw new ConfigException("unknown logger option " + GoText.quote(logger), LOGGER_HINT);
         }
         List<String> outputs = logOutputs(values, source);
         values.put(Options.LOG_OUTPUTS, outputs);
         if (outputs.contains("default") && outputs.size() > 1) {
-            throw new ConfigException("multi logoutput for \"default\" is not supported yet");
+            throw new ConfigException(
+                    "multi logoutput for \"default\" is not supported yet", "write stderr in place of default");
         }
         if (values.get(Options.ENABLE_LOG_ROTATION)) {
             List<String> streams = List.of("default", "stderr", "stdout");
@@ -174,7 +177,9 @@ final class Validation {
     private static void bindable(List<EtcdUrl> urls) throws ConfigException {
         for (EtcdUrl url : urls) {
             if (!url.unixSocket() && !url.host().equals("localhost") && !isAddress(url.host())) {
-                throw new ConfigException("expected IP in URL for binding (" + url.text() + ")");
+                throw new ConfigException(
+                        "expected IP in URL for binding (" + url.text() + ")",
+                        "listen on an IP address, on 0.0.0.0 or on localhost; only the advertised URLs may have other names");
             }
         }
     }
@@ -289,10 +294,10 @@ final class Validation {
     private static void compaction(Values values) throws ConfigException {
         String mode = values.get(Options.AUTO_COMPACTION_MODE);
         if (mode.isEmpty()) {
-            throw new ConfigException("undefined auto-compaction-mode");
+            throw new ConfigException("undefined auto-compaction-mode", MODE_HINT);
         }
         if (!mode.equals("periodic") && !mode.equals("revision")) {
-            throw new ConfigException("unknown auto-compaction-mode " + GoText.quote(mode));
+            throw new ConfigException("unknown auto-compaction-mode " + GoText.quote(mode), MODE_HINT);
         }
     }
 
@@ -467,7 +472,9 @@ final class Validation {
         try {
             return GoSyntax.duration(text);
         } catch (ConfigException e) {
-            throw new ConfigException("error parsing CompactionRetention: " + e.getMessage());
+            throw new ConfigException(
+                    "error parsing CompactionRetention: " + e.getMessage(),
+                    "--auto-compaction-retention is a duration such as 30m, or a whole number of hours or revisions");
         }
     }
 
@@ -506,6 +513,9 @@ final class Validation {
         if (values.isGiven(Options.MAX_SNAPSHOTS)) {
             notices.add(ConfigNotice.warn("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8."));
         }
+        if (!List.of("basic", "extensive").contains(values.get(Options.METRICS))) {
+            notices.add(noEffect(Options.METRICS, "its value is neither basic nor extensive"));
+        }
         long bcryptCost = values.get(Options.BCRYPT_COST);
         if (bcryptCost < ServerConfig.BCRYPT_COST_MIN || bcryptCost > ServerConfig.BCRYPT_COST_MAX) {
             notices.add(ConfigNotice.warn(
@@ -540,7 +550,7 @@ final class Validation {
         }
         if (values.get(Options.DATA_DIR).isEmpty()) {
             String directory = values.get(Options.NAME) + ".etcd";
-            notices.add(ConfigNotice.warn("'data-dir' was empty; using default", "data-dir", directory));
+            notices.add(ConfigNotice.info("'data-dir' was empty; using default", "data-dir", directory));
             values.put(Options.DATA_DIR, directory);
         }
     }

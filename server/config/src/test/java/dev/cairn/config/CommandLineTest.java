@@ -57,9 +57,8 @@ class CommandLineTest {
             quoteCharacter = '\0',
             value = {
                 "--nope | flag provided but not defined: -nope",
-                "--experimental-max-learners=2 | flag provided but not defined: -experimental-max-learners (replaced by --max-learners)",
-                "--experimental-initial-corrupt-check | flag provided but not defined: -experimental-initial-corrupt-check "
-                        + "(replaced by --feature-gates=InitialCorruptCheck=true)",
+                "--experimental-max-learners=2 | flag provided but not defined: -experimental-max-learners",
+                "--experimental-initial-corrupt-check | flag provided but not defined: -experimental-initial-corrupt-check",
                 "--experimental-nope | flag provided but not defined: -experimental-nope",
                 "-nope=1 | flag provided but not defined: -nope",
                 "--name | flag needs an argument: -name",
@@ -91,13 +90,13 @@ class CommandLineTest {
                 "--feature-gates=Foo | invalid value \"Foo\" for flag -feature-gates: missing bool value for Foo",
                 "--feature-gates=AllAlpha=x | invalid value \"AllAlpha=x\" for flag -feature-gates: invalid value of AllAlpha=x, err: strconv.ParseBool: parsing \"x\": invalid syntax",
             })
-    void shouldExitWithStatus2AndUsageForSyntaxErrors(String argument, String message) {
+    void shouldExitWithStatus2ForSyntaxErrors(String argument, String message) {
         Outcome.Exit exit = exit(Map.of(), argument);
         assertThat(exit.status()).isEqualTo(2);
         assertThat(exit.stderr().lines().findFirst().orElse("").trim()).isEqualTo(message);
-        assertThat(exit.stderr()).contains("Usage:\n");
+        assertThat(exit.stderr()).contains("etcd --help");
         assertThat(exit.stdout()).isEmpty();
-        assertThat(exit.notices()).isEmpty();
+        assertThat(last(exit).severity()).isEqualTo(ConfigNotice.Severity.FATAL);
     }
 
     @ParameterizedTest
@@ -197,6 +196,7 @@ class CommandLineTest {
         Outcome.Exit exit = exit(Map.of(), argument);
         assertThat(exit.status()).isZero();
         assertThat(exit.stderr()).startsWith("Usage:\n");
+        assertThat(exit.stdout()).contains("This is Cairn", "CAIRN_JAVA_OPTS").endsWith("/docs/README.md\n");
         for (Option<?> option : Options.all()) {
             if (option.section != Option.Section.UNLISTED) {
                 assertThat(exit.stdout()).contains("  --" + option.name + " '" + option.defaultText + "'\n    ");

@@ -3,10 +3,10 @@ package dev.cairn.etcdutl;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.BackupSource;
-import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
+import dev.cairn.gotext.GoDuration;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.storage.check.DatabaseCheck;
 import dev.cairn.storage.check.Findings;
@@ -52,12 +52,12 @@ final class BackupVerifyCommand implements Callable<Integer> {
     private PointOptions point = new PointOptions();
 
     @Option(names = "--max-age", paramLabel = "DURATION", description = "Also fails if the state is older than this.")
-    private Optional<String> maxAge = Optional.empty();
+    private Optional<Duration> maxAge = Optional.empty();
 
     @Override
     public Integer call() throws Exception {
         boolean asJson = Main.of(spec).output().choosesJson();
-        Duration limit = maxAge.isPresent() ? GoSyntax.duration(maxAge.get()) : null;
+        Duration limit = maxAge.orElse(null);
         Target target = point.target();
         Instant now = Instant.now();
         BackupSource backups = options.backups();
@@ -86,7 +86,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
         BackupSource.Found found = source.found();
         PointInTime plan = found.point();
         if (limit != null && plan.time().plus(limit).isBefore(now)) {
-            problems.add("the state is older than " + maxAge.orElseThrow());
+            problems.add("the state is older than " + GoDuration.format(limit));
         } else if (limit != null && plan.time().isAfter(Instant.now().plus(SKEW))) {
             problems.add("the state is dated in the future, so its age is unknown");
         }

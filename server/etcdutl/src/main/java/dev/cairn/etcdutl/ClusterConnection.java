@@ -83,7 +83,7 @@ final class ClusterConnection {
             names = "--command-timeout",
             paramLabel = "DURATION",
             description = "Limit for each call (default: 5m; 7s for doctor and member).")
-    private String timeout = "";
+    private Optional<Duration> timeout = Optional.empty();
 
     private final Duration defaultLimit;
     private final Map<String, EndpointResolver> resolvers = new HashMap<>();
@@ -107,7 +107,7 @@ final class ClusterConnection {
     }
 
     Duration limit() throws ConfigException {
-        Duration limit = timeout.isEmpty() ? defaultLimit : GoSyntax.duration(timeout);
+        Duration limit = timeout.orElse(defaultLimit);
         if (limit.compareTo(Duration.ZERO) <= 0) {
             throw new ConfigException("--command-timeout must be positive");
         }
@@ -115,7 +115,7 @@ final class ClusterConnection {
     }
 
     boolean hasOwnLimit() {
-        return !timeout.isEmpty();
+        return timeout.isPresent();
     }
 
     boolean hasUser() {

@@ -3,12 +3,17 @@ package dev.cairn.etcdutl;
 import dev.cairn.config.CobraFlags;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.GoSyntax;
+import dev.cairn.config.Program;
 import dev.cairn.gotext.GoText;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
@@ -53,7 +58,8 @@ final class CobraSyntax {
                 .setOverwrittenOptionsAllowed(true)
                 .setAllowOptionsAsOptionParameters(true)
                 .setAllowSubcommandsAsOptionParameters(true)
-                .setEndOfOptionsDelimiter(END_OF_FLAGS);
+                .setEndOfOptionsDelimiter(END_OF_FLAGS)
+                .registerConverter(Duration.class, text -> parse(text, GoSyntax::duration));
         CobraSyntax syntax = new CobraSyntax(root);
         syntax.readFlags(syntax.withoutCommands(words));
         return syntax.rewritten().toArray(String[]::new);
@@ -73,6 +79,7 @@ final class CobraSyntax {
             String name = fullName(rest.get(at));
             CommandLine next = command.getSubcommands().get(name);
             if (next == null) {
+                refuseIfGroup(rest.subList(at, rest.size()));
                 break;
             }
             rest.remove(at);
@@ -84,6 +91,23 @@ final class CobraSyntax {
             }
         }
         return rest;
+    }
+
+    /** The arguments of a command that only has subcommands are a mistake, which explains any unknown flag too. */
+    private void refuseIfGroup(List<String> words) {
+        CommandSpec spec = command.getCommandSpec();
+        if (!helpCommand
+                && !spec.subcommands().isEmpty()
+                && spec.positionalParameters().isEmpty()) {
+            String group = commands.stream().map(name -> name + " ").collect(Collectors.joining());
+            throw refusal(new ConfigException(
+                    "unknown command " + GoText.quote(words.get(0)) + " for " + GoText.quote(spec.qualifiedName()),
+                    Program.ETCDUTL.commandHint(group, words, spec.subcommands().keySet())));
+        }
+    }
+
+    private ParameterException refusal(ConfigException error) {
+        return new ParameterException(command, error.lines(), error);
     }
 
     private int firstArgument(List<String> words) {
@@ -141,15 +165,15 @@ final class CobraSyntax {
         try {
             return text.equalsIgnoreCase("true") || (!text.equalsIgnoreCase("false") && GoSyntax.bool(text));
         } catch (ConfigException e) {
-            throw new ParameterException(
-                    command, "invalid argument " + GoText.quote(text) + " for " + name + ": it is true or false", e);
+            throw refusal(e.at("invalid argument " + GoText.quote(text) + " for " + name));
         }
     }
 
     private OptionSpec option(String name) {
         OptionSpec option = command.getCommandSpec().optionsMap().get(name);
         if (option == null) {
-            throw new ParameterException(command, "unknown flag: " + name);
+            Set<String> known = command.getCommandSpec().optionsMap().keySet();
+            throw refusal(new ConfigException("unknown flag: " + name, Program.ETCDUTL.flagHint(name, known)));
         }
         return option;
     }
@@ -159,18 +183,13 @@ final class CobraSyntax {
     }
 
     private List<String> rewritten() {
-        boolean isGroup = !command.getSubcommands().isEmpty()
-                && command.getCommandSpec().positionalParameters().isEmpty();
         List<String> words = new ArrayList<>(commands);
         if (helpCommand || helpFlag) {
             words.add("--help");
             return words;
         }
-        if (isGroup && !arguments.isEmpty()) {
-            throw new ParameterException(
-                    command,
-                    "unknown command " + GoText.quote(arguments.get(0)) + " for "
-                            + GoText.quote(command.getCommandSpec().qualifiedName()));
+        if (!arguments.isEmpty()) {
+            refuseIfGroup(arguments);
         }
         words.addAll(flags);
         words.add(END_OF_FLAGS);
@@ -178,15 +197,24 @@ final class CobraSyntax {
         return words;
     }
 
+    private interface Parser<T> {
+        T parse(String text) throws ConfigException;
+    }
+
+    /** picocli puts the name of the flag before the message. */
+    private static <T> T parse(String text, Parser<T> parser) {
+        try {
+            return parser.parse(text);
+        } catch (ConfigException e) {
+            throw new TypeConversionException(GoText.quote(text) + ": " + e.hint());
+        }
+    }
+
     /** Reads a number of one of etcd's flags, which may have a base prefix and underscores. */
     static final class Signed implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
-            try {
-                return GoSyntax.signed(text);
-            } catch (ConfigException e) {
-                throw new TypeConversionException(GoText.quote(text) + ": " + e.getMessage());
-            }
+            return parse(text, GoSyntax::signed);
         }
     }
 
@@ -194,11 +222,7 @@ final class CobraSyntax {
     static final class Unsigned implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
-            try {
-                return GoSyntax.unsigned(text);
-            } catch (ConfigException e) {
-                throw new TypeConversionException(GoText.quote(text) + ": " + e.getMessage());
-            }
+            return parse(text, GoSyntax::unsigned);
         }
     }
 }

@@ -50,7 +50,9 @@ final class Fields {
     /** Returns the format if dumps support it. */
     static Output checked(Output output) throws CommandException {
         if (output != Output.SIMPLE && output != Output.JSON) {
-            throw new CommandException("unsupported output format", CommandException.BAD_FEATURE);
+            throw new CommandException(
+                    "unsupported output format\nHint: this command writes simple or json",
+                    CommandException.BAD_FEATURE);
         }
         return output;
     }

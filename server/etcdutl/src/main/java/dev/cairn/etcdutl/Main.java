@@ -1,7 +1,7 @@
 package dev.cairn.etcdutl;
 
 import dev.cairn.config.ConfigException;
-import dev.cairn.config.GoSyntax;
+import dev.cairn.config.Manual;
 import dev.cairn.config.Release;
 import dev.cairn.crypto.ProcessTls;
 import dev.cairn.failpoint.FailPoints;
@@ -71,7 +71,7 @@ public final class Main implements Runnable {
             paramLabel = "DURATION",
             description = "How long to wait for the lock of a running server, 0 for no limit.",
             defaultValue = "10s")
-    private String timeout = "";
+    private Duration timeout = Duration.ZERO;
 
     @CommandLine.Spec
     private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -85,8 +85,8 @@ public final class Main implements Runnable {
         return (Main) spec.root().userObject();
     }
 
-    Duration timeout() throws ConfigException {
-        return GoSyntax.duration(timeout);
+    Duration timeout() {
+        return timeout;
     }
 
     Output output() throws CommandException {
@@ -120,6 +120,10 @@ public final class Main implements Runnable {
         Main main = new Main();
         CommandLine line = new CommandLine(main);
         commandsFor(CobraSyntax.firstCommand(line, arguments)).forEach(line::addSubcommand);
+        line.getHelpSectionMap()
+                .put(
+                        CommandLine.Model.UsageMessageSpec.SECTION_KEY_FOOTER,
+                        help -> "\nTo read and write keys, use etcdctl.\n" + Manual.sentence() + "\n");
 
         // UTF-8 in every locale: the frames of tables are not ASCII.
         line.setOut(new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8), true));
@@ -160,7 +164,11 @@ public final class Main implements Runnable {
     private static int refuse(ParameterException failure) {
         CommandLine command = failure.getCommandLine();
         command.getErr().println("Error: " + failure.getMessage());
-        command.usage(command.getErr());
+        if (failure instanceof CommandLine.MissingParameterException) {
+            command.usage(command.getErr());
+        } else {
+            command.getErr().println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
+        }
         return CommandException.FAILURE;
     }
 
@@ -179,10 +187,12 @@ public final class Main implements Runnable {
         if (failure instanceof NoSuchFileException missing) {
             return missing.getFile() + ": no such file or directory";
         }
+        if (failure instanceof ConfigException refused) {
+            return refused.lines();
+        }
         // The message of a FileSystemException only names the file; its class says what went wrong.
         boolean expected = failure instanceof StartException
                 || failure instanceof CommandException
-                || failure instanceof ConfigException
                 || failure instanceof DamagedStoreException
                 || failure instanceof BackendException
                 || failure instanceof IOException && !(failure instanceof FileSystemException);

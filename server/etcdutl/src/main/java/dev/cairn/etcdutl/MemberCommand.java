@@ -2,7 +2,6 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
-import dev.cairn.config.GoSyntax;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.etcdutl.kubernetes.StuckPods;
 import dev.cairn.etcdutl.member.ClusterEndpoints;
@@ -187,10 +186,10 @@ final class MemberCommand implements Runnable {
     static final class Patience {
         // Kubernetes waits up to five minutes before it starts a pod again.
         @Option(names = "--wait", paramLabel = "DURATION", description = "How long to keep trying (default: 10m).")
-        private String limit = "10m";
+        private Duration limit = Duration.ofMinutes(10);
 
-        Duration limit() throws ConfigException {
-            return GoSyntax.duration(limit);
+        Duration limit() {
+            return limit;
         }
     }
 

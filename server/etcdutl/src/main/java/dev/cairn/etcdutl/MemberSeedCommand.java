@@ -6,7 +6,6 @@ import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.etcdutl.member.EmptyDirectory;
 import dev.cairn.etcdutl.member.ListedPeers;
-import dev.cairn.etcdutl.print.NoticeText;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,7 +79,7 @@ final class MemberSeedCommand implements Callable<Integer> {
     private static ServerConfig serverConfig() throws ConfigException {
         Outcome outcome = CommandLine.read(List.of(), System.getenv());
         if (!(outcome instanceof Outcome.Start start)) {
-            throw new ConfigException(NoticeText.reason((Outcome.Exit) outcome));
+            throw new ConfigException(((Outcome.Exit) outcome).reason());
         }
         if (!start.config().autoJoin()) {
             throw new ConfigException("member seed needs the variables of a server with ETCD_AUTO_JOIN=true");

@@ -55,7 +55,7 @@ final class PreflightCommand implements Callable<Integer>, CobraSyntax.ForeignFl
         PrintedFindings findings = new PrintedFindings(out, spec.commandLine().getErr());
         Outcome outcome = CommandLine.read(flags, System.getenv());
         if (outcome instanceof Outcome.Exit exit) {
-            findings.problem(NoticeText.reason(exit));
+            findings.problem(exit.reason());
         } else if (outcome instanceof Outcome.Start start) {
             check(start.config(), findings, out);
         }

@@ -99,16 +99,23 @@ public final class Main {
     /** Exits if no server is to be started. */
     private static void exitUnlessStart(Outcome outcome) {
         if (outcome instanceof Outcome.Exit exit) {
-            System.out.print(exit.stdout());
-            System.out.flush();
             System.err.print(exit.stderr());
             System.err.flush();
-            if (!exit.notices().isEmpty()) {
+            System.out.print(exit.stdout());
+            System.out.flush();
+            // A person who has read the plain text needs no log line that repeats it.
+            if (!exit.notices().isEmpty() && (exit.stderr().isEmpty() || !Boolean.getBoolean(TERMINAL))) {
                 Logger log = LoggerFactory.getLogger(Main.class);
-                exit.notices().forEach(notice -> Logs.write(log, notice));
+                exit.notices().forEach(notice -> Logs.write(log, withRunbook(notice)));
             }
             System.exit(exit.status());
         }
+    }
+
+    private static ConfigNotice withRunbook(ConfigNotice notice) {
+        return notice.severity() == ConfigNotice.Severity.FATAL
+                ? notice.with("runbook", Runbook.MEMBER_DOWN.link())
+                : notice;
     }
 
     /** Runs first, so that every fail point is active from the start. */
@@ -187,9 +194,11 @@ public final class Main {
             config.notices().stream()
                     .filter(notice -> notice.message().equals(ConfigNotice.RUNNING))
                     .forEach(notice -> Logs.write(log, notice));
-            log.atWarn()
+            log.atError()
+                    .addMarker(Logs.FATAL)
                     .setMessage("failed to verify flags")
                     .addKeyValue("error", e.getMessage())
+                    .addKeyValue("runbook", Runbook.MEMBER_DOWN.link())
                     .log();
             System.exit(EXIT_FAILURE);
         }
@@ -268,6 +277,7 @@ public final class Main {
     private static void serveClients(ServerConfig config, ListeningMember member, boolean hint, Logger log) {
         member.serveClients();
         ServiceManager.announceReady(log);
+        Logs.write(log, StartupHint.notice(config));
         if (SERVING.complete(member)) {
             ClassCacheMaker.startIfRequested();
             if (hint) {

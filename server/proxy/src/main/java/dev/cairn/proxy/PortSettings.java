@@ -2,7 +2,6 @@ package dev.cairn.proxy;
 
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.ConfigException;
-import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
@@ -84,7 +83,7 @@ record PortSettings(FlagValues values, Names names) {
         if (outcome instanceof Outcome.Start start) {
             return start.config();
         }
-        throw new ConfigException(reason((Outcome.Exit) outcome));
+        throw new ConfigException(((Outcome.Exit) outcome).reason());
     }
 
     private SelfSignedCertificate selfSigned(String address) throws TlsException {
@@ -94,17 +93,6 @@ record PortSettings(FlagValues values, Names names) {
         certificate.makeIfMissing(
                 place == null ? List.of() : List.of(place.host()), values.number("self-signed-cert-validity"));
         return certificate;
-    }
-
-    private static String reason(Outcome.Exit exit) {
-        for (ConfigNotice notice : exit.notices()) {
-            for (ConfigNotice.Field field : notice.fields()) {
-                if (field.key().equals("error")) {
-                    return String.valueOf(field.value());
-                }
-            }
-        }
-        return exit.stderr().strip();
     }
 
     /** The address to listen on, with its host resolved to an IP address. */

@@ -5,7 +5,6 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.etcdutl.print.NoticeText;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,7 +114,7 @@ public final class MemberSettings {
         if (outcome instanceof Outcome.Start start) {
             return inFile.apply(start.config());
         }
-        throw new ConfigException(NoticeText.reason((Outcome.Exit) outcome));
+        throw new ConfigException(((Outcome.Exit) outcome).reason());
     }
 
     /** A shell keeps the carriage returns of a file of variables, which systemd drops. */

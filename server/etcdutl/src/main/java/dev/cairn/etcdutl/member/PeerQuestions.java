@@ -4,7 +4,6 @@ import dev.cairn.cluster.peer.PeerRepairs;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.etcdutl.print.NoticeText;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.PresenceRound;
 import dev.cairn.peers.PeerClient;
@@ -47,7 +46,7 @@ public final class PeerQuestions implements PresenceRound.Transport, AutoCloseab
         if (outcome instanceof Outcome.Start start) {
             return new PeerQuestions(start.config());
         }
-        throw new IOException(NoticeText.reason((Outcome.Exit) outcome));
+        throw new IOException(((Outcome.Exit) outcome).reason());
     }
 
     @Override

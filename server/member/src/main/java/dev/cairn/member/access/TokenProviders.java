@@ -20,6 +20,8 @@ import java.security.SecureRandom;
 import java.security.interfaces.ECPublicKey;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,13 +49,14 @@ public final class TokenProviders {
             AuthTokenSettings settings = config.authTokenSettings();
             return switch (settings.kind()) {
                 case "simple" -> {
-                    (config.isEmbedded() ? LOG.atInfo() : LOG.atWarn())
-                            .log("simple token is not cryptographically signed");
+                    LOG.info("simple token is not cryptographically signed");
                     yield new SimpleTokenProvider(random, config.authTokenTtlSeconds(), skippedNanos);
                 }
                 case "jwt" -> new JwtTokenProvider(jwt(settings), skippedNanos, bootstrapId);
                 case "" -> none();
-                default -> throw failure(INVALID_OPTIONS, "unknown token type \"" + settings.kind() + '"');
+                default ->
+                    throw failure(
+                            INVALID_OPTIONS, "unknown token type \"" + settings.kind() + "\"; expected simple or jwt");
             };
         } catch (ConfigException e) {
             throw failure(INVALID_OPTIONS, e.getMessage());
@@ -74,7 +77,12 @@ public final class TokenProviders {
         byte[] privatePem = read(settings.privateKeyFile());
         JwtAlgorithm algorithm = byJoseName(settings.signMethod());
         if (algorithm == null) {
-            throw failure(INVALID_OPTIONS, INVALID_METHOD + " \"" + settings.signMethod() + '"');
+            throw failure(
+                    INVALID_OPTIONS,
+                    INVALID_METHOD + " \"" + settings.signMethod() + "\"; expected one of "
+                            + Stream.of(JwtAlgorithm.values())
+                                    .map(JwtAlgorithm::joseName)
+                                    .collect(Collectors.joining(", ")));
         }
         if (!settings.unknownOptions().isEmpty()) {
             LOG.atWarn()

@@ -3,6 +3,7 @@ package dev.cairn.proxy.flags;
 import dev.cairn.config.CobraFlags;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.GoSyntax;
+import dev.cairn.config.Spelling;
 import dev.cairn.gotext.GoText;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -67,8 +68,7 @@ public final class StartCommand {
             values = new FlagValues(flags.values());
             help = readFlags(rest, start ? flags : Map.of(), values);
         } catch (ConfigException e) {
-            String error = e.getMessage();
-            return new Parsed.Exit(1, "", "Error: " + error + "\n" + usage(start) + "\n" + error);
+            return new Parsed.Exit(1, "", "Error: " + e.getMessage() + "\n" + usage(start) + "\n" + e.lines());
         }
         if (help || !start) {
             return new Parsed.Exit(
@@ -117,7 +117,11 @@ public final class StartCommand {
         }
         Flag flag = known.get(name.substring(2));
         if (flag == null) {
-            throw new ConfigException("unknown flag: " + name);
+            throw new ConfigException(
+                    "unknown flag: " + name,
+                    Spelling.nearest(name, known.keySet())
+                            .map(near -> "did you mean --" + near + "?")
+                            .orElse(""));
         }
         return flag;
     }
@@ -126,8 +130,7 @@ public final class StartCommand {
         try {
             values.put(flag, value);
         } catch (ConfigException e) {
-            throw new ConfigException("invalid argument " + GoText.quote(value) + " for \"--" + flag.name()
-                    + "\" flag: " + e.getMessage());
+            throw e.at("invalid argument " + GoText.quote(value) + " for \"--" + flag.name() + "\" flag");
         }
     }
 

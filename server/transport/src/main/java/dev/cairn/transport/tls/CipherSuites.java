@@ -55,11 +55,12 @@ final class CipherSuites {
 
     private CipherSuites() {}
 
-    /** Rejects a name that etcd rejects, with the same message. */
+    /** Rejects a name that etcd rejects, with a message that begins like its own. */
     static void check(List<String> names) throws TlsException {
         for (String name : names) {
             if (!KNOWN.contains(name)) {
-                throw new TlsException("unexpected TLS cipher suite \"" + name + "\"");
+                throw new TlsException("unexpected TLS cipher suite \"" + name
+                        + "\"; expected Go's name of a suite, such as" + " TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
             }
         }
     }

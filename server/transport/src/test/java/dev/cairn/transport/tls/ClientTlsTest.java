@@ -134,7 +134,7 @@ class ClientTlsTest {
         assertThatThrownBy(() -> ClientTls.of(withFiles("--client-cert-file=" + certificate)))
                 .hasMessageStartingWith("ClientKeyFile and ClientCertFile must both be present or both absent");
         assertThatThrownBy(() -> ClientTls.of(withFiles("--cipher-suites=TLS_NULL")))
-                .hasMessage("unexpected TLS cipher suite \"TLS_NULL\"");
+                .hasMessageStartingWith("unexpected TLS cipher suite \"TLS_NULL\"; expected");
         assertThatThrownBy(() -> ClientTls.of(config("--auto-tls", "--self-signed-cert-validity=0")))
                 .hasMessage("selfSignedCertValidity is invalid,it should be greater than 0");
         assertThatThrownBy(() -> ClientTls.of(
