@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { matches } from "../../main/resources/dev/cairn/console/audit.js";
+import { matches } from "../../main/resources/dev/cairn/console/audit-filter.js";
 import { edits } from "../../main/resources/dev/cairn/console/difference.js";
-import { indent, jsonFault, splitAtManagedFields } from "../../main/resources/dev/cairn/console/json.js";
+import { indent, splitAtManagedFields } from "../../main/resources/dev/cairn/console/json.js";
 
 test("the difference contains both texts", () => {
   const texts = Array.from({ length: 81 }, (_, i) => [...i.toString(3)]).concat([[]]);
@@ -15,14 +15,8 @@ test("the difference contains both texts", () => {
   }
 });
 
-test("finds broken JSON, but leaves other text alone", () => {
-  assert.ok(jsonFault('{"a": 1,}', ""));
-  assert.ok(jsonFault('[{"a": 1}', ""));
-  assert.ok(jsonFault('"a": 1}', '{"a": 1}'));
-  assert.ok(jsonFault("", '{"a": 1}'));
-  for (const text of ['{"a": 1}', "[section]\na=1", "plain", ""]) {
-    assert.equal(jsonFault(text, "plain"), null);
-  }
+test("indents JSON without changing its strings or numbers", () => {
+  assert.equal(indent('{ "a b": [ ], "c":1.10 }'), '{\n  "a b": [],\n  "c": 1.10\n}');
 });
 
 test("folds managedFields and nothing else", () => {

@@ -34,6 +34,10 @@ public final class Browser implements AutoCloseable {
     static final String ENTER = "\uE007";
     static final String TAB = "\uE004";
     static final String ESCAPE = "\uE00C";
+    static final String LEFT = "\uE012";
+    static final String UP = "\uE013";
+    static final String RIGHT = "\uE014";
+    static final String DOWN = "\uE015";
 
     private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
     private static final Duration LIMIT = Duration.ofSeconds(40);
@@ -47,10 +51,11 @@ public final class Browser implements AutoCloseable {
     private final Path downloads;
     private String base;
 
+    /** The directory is also the browser's home. */
     public Browser(Path downloads) {
         assumeTrue(Files.isExecutable(DRIVER), "the packages chromium and chromium-driver are not installed");
         this.downloads = downloads;
-        driver = Command.start(List.of(DRIVER.toString(), "--port=0"));
+        driver = Command.start(List.of(DRIVER.toString(), "--port=0"), Map.of("HOME", downloads.toString()), downloads);
         base = "http://127.0.0.1:"
                 + driver.awaitLines(4, LIMIT).replaceFirst("(?s).*successfully on port (\\d+).*", "$1") + "/session";
         List<String> arguments = List.of(
@@ -66,6 +71,8 @@ public final class Browser implements AutoCloseable {
         Map<String, Object> preferences = Map.of(
                 "download.default_directory",
                 downloads.toString(),
+                "profile.content_settings.exceptions.auto_select_certificate",
+                Map.of("*,*", Map.of("setting", Map.of("filters", List.of(Map.of())))),
                 "credentials_enable_service",
                 false,
                 "profile.password_manager_leak_detection",
@@ -78,6 +85,20 @@ public final class Browser implements AutoCloseable {
                         .get("sessionId")
                         .getAsString();
         emulate(1280, "light");
+    }
+
+    /** A browser that presents this certificate to the servers that ask for one. */
+    static Browser withCertificate(Path home, Path certificate, Path key) throws IOException {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/pk12util")), "the package libnss3-tools is not installed");
+        String store = "sql:" + Files.createDirectories(home.resolve(".pki/nssdb"));
+        String bundle = home.resolve("client.p12").toString();
+        for (List<String> command : List.of(
+                List.of("openssl", "pkcs12", "-export", "-passout", "pass:", "-in", certificate.toString(), "-inkey", key.toString(), "-out", bundle),
+                List.of("certutil", "-N", "--empty-password", "-d", store),
+                List.of("pk12util", "-i", bundle, "-W", "", "-d", store))) {
+            Command.run(command, LIMIT).success();
+        }
+        return new Browser(home);
     }
 
     /** Loads the page anew, even if only the fragment differs. */
@@ -106,6 +127,26 @@ public final class Browser implements AutoCloseable {
         });
     }
 
+    /** Replaces the text of the editor, as by pasting. */
+    Browser edit(String text) {
+        clickAt("//div[contains(@class, 'ace_scroller')]");
+        devTools("Input.dispatchKeyEvent", Map.of("type", "rawKeyDown", "modifiers", 2, "windowsVirtualKeyCode", (int) 'A'));
+        evaluate("(() => { const clipboardData = new DataTransfer(); clipboardData.setData('text/plain', "
+                + new Gson().toJson(text)
+                + "); document.activeElement.dispatchEvent(new ClipboardEvent('paste', {clipboardData})); })()");
+        return this;
+    }
+
+    Browser back() {
+        evaluate("history.back()");
+        return this;
+    }
+
+    /** The text of the element that has the keyboard's focus, with single blanks between its words. */
+    String focused() {
+        return evaluate("document.activeElement.innerText").getAsString().replaceAll("\\s+", " ");
+    }
+
     /** Presses keys, wherever the focus is. */
     Browser press(String keys) {
         List<Map<String, String>> strokes = keys.chars()
@@ -119,6 +160,10 @@ public final class Browser implements AutoCloseable {
 
     Browser sees(String... texts) {
         return retry(() -> assertThat(text()).contains(texts));
+    }
+
+    Browser seesNo(String text) {
+        return retry(() -> assertThat(text()).doesNotContain(text));
     }
 
     /** Continues a search whenever it pauses. How many keys it examines before that depends on the server's speed. */
@@ -183,11 +228,14 @@ public final class Browser implements AutoCloseable {
         return target;
     }
 
-    /** Exceptions and violations of the content policy since the last call. Refused requests are expected. */
+    /** Exceptions and violations of the content policy since the last call. Refused requests are expected, and so
+     * are the inline styles in Chromium's report of broken XML.
+     */
     List<String> errors() {
         return log().asList().stream()
                 .map(JsonElement::toString)
                 .filter(entry -> entry.contains("SEVERE") && !entry.contains("\"network\""))
+                .filter(entry -> !(entry.contains("languages.js") && entry.contains("inline style")))
                 .toList();
     }
 
@@ -258,7 +306,7 @@ public final class Browser implements AutoCloseable {
                     .pollInterval(Duration.ofMillis(30))
                     .untilAsserted(() -> {
                         assertThat(evaluate(
-                                                "!document.querySelector('main[aria-busy=true]') || !!document.querySelector('dialog')")
+                                                "!document.querySelector('main > [aria-busy=true]') || !!document.querySelector('dialog')")
                                         .getAsBoolean())
                                 .as("loaded")
                                 .isTrue();

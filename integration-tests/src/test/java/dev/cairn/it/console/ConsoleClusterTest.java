@@ -54,6 +54,9 @@ class ConsoleClusterTest {
         browser.open(console(cluster, 0))
                 .sees("3 of 3 members up", "(this)", "leader", "follower", "etcd", "Cairn", "good")
                 .picture("cluster");
+        assertThat(browser.evaluate("[...document.querySelectorAll('.scroll')].some(e => e.scrollWidth > e.clientWidth)").getAsBoolean())
+                .as("a table is wider than the page")
+                .isFalse();
         assertThat(browser.clickAt("//td//a")
                         .sees("read-only")
                         .open(console(cluster, 1) + "#keys?key=/key")
@@ -67,7 +70,7 @@ class ConsoleClusterTest {
         } finally {
             watcher.kill();
         }
-        browser.click("Metrics").sees("p99 / p50").picture("metrics");
+        browser.click("Metrics").sees("p99 / p50").seesPattern("(?s)Heap.*default [\\d.]+ MB.*Collector pauses.*Store").picture("metrics");
         browser.pointAt("//figure/*[name()='svg']").seesPattern("at \\d\\d:\\d\\d:\\d\\d");
     }
 
@@ -87,10 +90,11 @@ class ConsoleClusterTest {
                 .click("Cluster")
                 .sees("Raised by")
                 .picture("alarm");
-        browser.click("Runbook").sees("alarm disarm").click("Close");
+        // Escape leaves the keyboard's focus in the view, which must go on following the cluster.
+        browser.click("Runbook").sees("alarm disarm", "In your cluster").press(Browser.ESCAPE);
         cluster.ctlUntilDone(0, "del", "/large");
         browser.click("Compact").type("revision", revision(cluster)).type("confirmation", "compact" + Browser.ENTER);
-        browser.sees("no alarms");
+        browser.sees("no alarms").seesNo("Raised by");
 
         browser.evaluate("fetch('api/maintenance/alarm', {method: 'POST', body: JSON.stringify("
                 + "{action: 'ACTIVATE', alarm: 'CORRUPT', memberID: String(0x" + cluster.id(2)

@@ -54,6 +54,7 @@ class ConsoleTest {
     @BeforeParameterizedClassInvocation
     static void startSite(boolean secured) throws IOException {
         site = new Site(Files.createDirectory(directory.resolve("site-" + secured)), secured);
+        site.putMany();
         if (secured) {
             logIn(open(""), "root", "wrong").sees("authentication failed");
             logIn(browser, "root", "secret").sees("root at");
@@ -104,9 +105,9 @@ class ConsoleTest {
         site.put("user:ada:mail", "ada@example.org");
         open("#keys?prefix=user:&separator=:")
                 .sees("ada:")
-                .clickAt("//summary")
+                .click("ada:")
                 .sees("mail")
-                .press(Browser.TAB + Browser.ENTER)
+                .press(Browser.DOWN + Browser.ENTER)
                 .sees("ada@example.org");
     }
 
@@ -114,14 +115,11 @@ class ConsoleTest {
     @Test
     void shouldOfferAWayOnIfAScriptDoesNotArrive() {
         try {
-            browser.block("*/app.js");
-            open("#keys").sees("reload the page");
             browser.block("*/keys.js");
-            open("#keys").sees("Try again");
+            open("#keys").sees("reload the page");
         } finally {
             browser.block();
         }
-        browser.click("Try again").sees("many/");
     }
 
     @Test
@@ -205,32 +203,22 @@ class ConsoleTest {
     }
 
     @Test
-    void shouldEditOnlyWhatIsUnchanged() throws IOException {
+    void shouldWarnOfBrokenJson() throws IOException {
         open("#keys?key=/edit/a")
                 .click("New key")
                 .type("key", "/edit/a")
-                .type("value", "é 1")
+                .edit("é 1")
                 .click("Review")
                 .click("Create")
                 .sees("version 1")
                 .click("Edit")
-                .type("value", "mine")
+                .edit("{\"a\":1,}")
                 .click("Review")
-                .sees("- é 1", "+ mine");
-        assertThat(site.values("/edit/")).containsExactly("é 1");
-        site.put("/edit/a", "theirs");
-
-        browser.click("Save").sees("has changed");
-        assertThat(site.values("/edit/")).containsExactly("theirs");
-        open("#keys?key=/edit/a")
-                .click("Edit")
-                .type("value", "{\"a\":1,}")
-                .click("Review")
-                .sees("not valid JSON")
+                .sees("not valid JSON", "- é 1")
                 .click("Save")
                 .picture("edit");
-        assertThat(site.values("/edit/")).containsExactly("theirs");
-        browser.click("Save it anyway").click("Save").sees("version 3");
+        assertThat(site.values("/edit/")).containsExactly("é 1");
+        browser.click("Save it anyway").click("Save").sees("version 2");
         assertThat(site.values("/edit/")).containsExactly("{\"a\":1,}");
     }
 
@@ -264,13 +252,14 @@ class ConsoleTest {
         Path file = open("#keys")
                 .type("prefix", prefix)
                 .click("Export prefix")
+                .click("Export")
                 .downloaded("keys-*.json", directory.resolve("export.json"));
 
         browser.click("Delete prefix").sees("Delete 1,000 keys", prefix + "009").picture("delete");
         browser.type("confirmation", "yes" + Browser.ENTER).sees("does not match");
         site.put(prefix + "x", "new");
         browser.type("confirmation", prefix + Browser.ENTER)
-                .sees("Nothing was deleted")
+                .sees("Not done. Keys have changed")
                 .click("Cancel");
         browser.click("Delete prefix")
                 .type("confirmation", prefix + Browser.ENTER)

@@ -1,5 +1,6 @@
 package dev.cairn.it.console;
 
+import dev.cairn.it.process.Command;
 import static dev.cairn.it.kit.KvRequests.putOf;
 import static dev.cairn.it.kit.KvRequests.txnOf;
 
@@ -53,7 +54,6 @@ final class Site implements AutoCloseable {
         url = origin + "/console/";
         server.withFlags(flags.toArray(String[]::new)).start();
         StubClient anonymous = StubClient.of(server);
-        fill(anonymous);
         if (secured) {
             ctl("user add root:secret");
             ctl("auth enable");
@@ -61,7 +61,7 @@ final class Site implements AutoCloseable {
         client = secured ? anonymous.withToken(anonymous.logIn("root", "secret")) : anonymous;
     }
 
-    private static void fill(StubClient client) {
+    void putMany() {
         for (int first = 0; first < MANY; first += BATCH) {
             client.txn(txnOf(
                     IntStream.range(first, first + BATCH).mapToObj(i -> putOf("/many/" + (MANY + i), "v" + i))));
@@ -87,6 +87,10 @@ final class Site implements AutoCloseable {
     String ctl(String arguments) {
         return server.ctl((arguments + (secured ? " --user=root:secret" : "")).split(" "))
                 .success();
+    }
+
+    void utl(String arguments) {
+        Command.etcdutl((arguments + " --endpoints=" + server.clientUrl()).split(" ")).success();
     }
 
     /** A pod as Kubernetes stores it. */

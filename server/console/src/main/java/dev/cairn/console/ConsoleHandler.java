@@ -6,6 +6,7 @@ import dev.cairn.transport.gateway.Gateway;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.http.SiteGuard;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +55,7 @@ public final class ConsoleHandler implements HttpHandler {
     private static final Set<String> WRITES = Set.of(
             "kv/txn",
             "kv/compaction",
+            "lease/grant",
             "lease/revoke",
             "maintenance/alarm",
             "maintenance/defragment",
@@ -73,6 +76,10 @@ public final class ConsoleHandler implements HttpHandler {
             "text/html; charset=utf-8",
             "js",
             "text/javascript; charset=utf-8",
+            "mjs",
+            "text/javascript; charset=utf-8",
+            "png",
+            "image/png",
             "css",
             "text/css; charset=utf-8",
             "json",
@@ -82,11 +89,17 @@ public final class ConsoleHandler implements HttpHandler {
             "svg",
             "image/svg+xml");
 
-    /** Trusted types without a policy make the browser refuse every text that is assigned as markup. */
+    /** A file of the page, or of a library. No part of the path begins with a dot. */
+    private static final Pattern FILE = Pattern.compile("[a-z-]+\\.[a-z]+|lib(/\\w[\\w.-]*){2,4}");
+
+    /**
+     * Trusted types make the browser refuse text that is assigned as markup. The two policies allow only the empty
+     * text, and the check of XML.
+     */
     private static final String CONTENT_POLICY =
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
                     + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
-                    + " require-trusted-types-for 'script'; trusted-types 'none'";
+                    + " require-trusted-types-for 'script'; trusted-types default xml";
 
     private final ConsoleGuard guard;
     private final boolean writable;
@@ -114,6 +127,18 @@ public final class ConsoleHandler implements HttpHandler {
                         .with("X-Content-Type-Options", "nosniff")
                         .with("Cache-Control", "no-store")
                         .with("Referrer-Policy", "same-origin"));
+    }
+
+    /** The page at the root of the port. It leads a browser to the console; other clients get etcd's response. */
+    public static CompletionStage<HttpResponse> root(HttpRequest request) {
+        String accepted = request.header("accept");
+        boolean isVisit = request.isGetOrHead()
+                && SiteGuard.isFromBrowser(request)
+                && accepted != null
+                && accepted.contains("text/html");
+        // The location is relative, so that it holds below the path of a proxy.
+        return CompletableFuture.completedFuture(
+                isVisit ? HttpResponse.empty(302).with("Location", "." + PREFIX) : HttpResponse.notFound());
     }
 
     private CompletionStage<HttpResponse> route(HttpRequest request) {
@@ -154,7 +179,7 @@ public final class ConsoleHandler implements HttpHandler {
         }
         String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
         try (InputStream content =
-                name.matches("[a-z-]+\\.[a-z]+") ? ConsoleHandler.class.getResourceAsStream(name) : null) {
+                FILE.matcher(name).matches() ? ConsoleHandler.class.getResourceAsStream(name) : null) {
             if (type == null || content == null) {
                 return HttpResponse.notFound();
             }

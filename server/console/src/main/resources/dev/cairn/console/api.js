@@ -1,9 +1,18 @@
 // Calls of the member that serves this page, in the JSON of etcd's gateway: 64-bit numbers are strings, and fields
 // with default values are absent.
 
+import { decode, keyText } from "./bytes.js";
+
 const TOKEN = "cairn.token";
 const NEEDS_LOGIN = /^etcdserver: (invalid auth token|user name is empty|revision of auth store is old)/;
 const NEEDS_QUORUM = /timed out|no leader|leader changed|deadline exceeded/;
+
+/** The codes of gRPC with which a member says that it has done nothing. */
+const REFUSALS = [3, 5, 6, 7, 8, 9, 11, 12, 16];
+const PERMISSION_DENIED = 7;
+
+/** As in etcd, the write that fills the store may be applied, and still get this error. */
+const NO_SPACE = "etcdserver: mvcc: database space exceeded";
 
 const TIMEOUT_MILLIS = 30_000;
 
@@ -15,69 +24,112 @@ export const hasToken = () => sessionStorage.getItem(TOKEN) !== null;
 export const logOut = () => sessionStorage.removeItem(TOKEN);
 
 /**
- * `logIn` asks the user, and resolves when there is a new token. `trouble` is the worst finding of the diagnosis, if
- * that is critical.
+ * `logIn` asks the user, and resolves to whether there is a new token. `trouble` is the worst finding of the diagnosis,
+ * if that is critical.
  */
 export const session = { logIn: null, trouble: undefined };
 
 export async function authenticate(name, password) {
   logOut();
-  sessionStorage.setItem(TOKEN, (await exchange("auth/authenticate", { name, password })).token);
+  sessionStorage.setItem(TOKEN, (await call("auth/authenticate", { name, password })).token);
 }
 
-async function post(path, request, signal) {
-  const headers = hasToken() ? { authorization: sessionStorage.getItem(TOKEN) } : {};
-  const response = await fetch("api/" + path, { method: "POST", headers, body: JSON.stringify(request), signal });
-  if (response.ok) {
-    return response;
+/** An error has `isRefusal` if the call has certainly had no effect, and `needsLogin` if a login would help. */
+async function failureOf(response, request) {
+  const type = response.headers.get("content-type") ?? "";
+  if (!type.includes("json")) {
+    const text = type.includes("html") ? `A proxy has answered with status ${response.status}.` : await response.text();
+    return Object.assign(new Error(text.trim()), { isRefusal: response.status < 500 && response.status !== 408 });
   }
-  const isJson = response.headers.get("content-type")?.includes("json");
-  const message = isJson ? (await response.json()).message : await response.text();
-  throw new Error(session.trouble && NEEDS_QUORUM.test(message) ? `${session.trouble} (${message})` : message);
+  const body = await response.json();
+  return errorOf(body.error?.message ? body.error : body, request);
 }
 
-async function exchange(path, request, signal) {
-  const timeout = AbortSignal.timeout(LONG_CALLS.includes(path) ? LONG_TIMEOUT_MILLIS : TIMEOUT_MILLIS);
+function errorOf({ code, message }, request) {
+  if (NEEDS_LOGIN.test(message)) {
+    return Object.assign(new Error("The login has ended."), { isRefusal: true, needsLogin: true });
+  }
+  const read = request.prefix ?? request.key ?? request.create_request?.key;
+  if (code === PERMISSION_DENIED && read !== undefined) {
+    message += `; this needs the right to read ${keyText(decode(read)) || "all keys"}`;
+  }
+  const text = session.trouble && NEEDS_QUORUM.test(message) ? `${session.trouble} (${message})` : message;
+  return Object.assign(new Error(text), { isRefusal: REFUSALS.includes(code) && message !== NO_SPACE });
+}
+
+async function post(path, request, signal, headers) {
+  const response = await fetch("api/" + path, {
+    method: "POST",
+    headers: { ...headers, ...(hasToken() && { authorization: sessionStorage.getItem(TOKEN) }) },
+    body: JSON.stringify(request),
+    signal,
+  });
+  if (!response.ok) {
+    throw await failureOf(response, request);
+  }
+  return response;
+}
+
+/** fetch() reports all failures of the network as TypeError. */
+const explained = (error) =>
+  error.name === "TimeoutError" || error instanceof TypeError
+    ? new Error("This member does not answer.", { cause: error })
+    : error;
+
+/** The signal, if any, and a time limit. */
+export const limited = (signal, millis = TIMEOUT_MILLIS) =>
+  AbortSignal.any([signal, AbortSignal.timeout(millis)].filter(Boolean));
+
+export async function call(path, request = {}, signal) {
   try {
-    return await (await post(path, request, signal ? AbortSignal.any([signal, timeout]) : timeout)).json();
+    const limit = limited(signal, LONG_CALLS.includes(path) ? LONG_TIMEOUT_MILLIS : TIMEOUT_MILLIS);
+    return await (await post(path, request, limit)).json();
   } catch (error) {
-    // fetch() reports all failures of the network as TypeError.
-    const isSilence = error.name === "TimeoutError" || error instanceof TypeError;
-    throw isSilence ? new Error("This member does not answer.", { cause: error }) : error;
+    throw explained(error);
   }
 }
-
-/** Runs `otherwise` if the call fails for its token. */
-const unlessRefused = (response, otherwise) =>
-  response.catch((error) => (NEEDS_LOGIN.test(error.message) ? otherwise() : Promise.reject(error)));
 
 /** Null if the user has to log in. */
-export const identify = (signal) => unlessRefused(exchange("cairn/identity", {}, signal), () => null);
+export const identify = (signal) =>
+  call("cairn/identity", {}, signal).catch((error) => (error.needsLogin ? null : Promise.reject(error)));
 
-/** A call that was refused for its token has changed nothing, so it is repeated after a login. */
-export const call = (path, request = {}, signal) =>
-  unlessRefused(exchange(path, request, signal), async () => {
-    await session.logIn();
-    return exchange(path, request, signal);
-  });
-
-export async function* stream(path, request, signal) {
-  const reader = (await post(path, request, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = "";
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    const lines = chunk.value.split("\n");
-    lines[0] = rest + lines[0];
-    rest = lines.pop();
-    for (const line of lines) {
-      const { result, error } = JSON.parse(line);
-      if (error) {
-        throw new Error(error.message);
-      }
-      yield result;
+/** The responses of one watch. It fails when the member has no leader, because it would then miss changes in silence. */
+export async function* watch(create_request, signal) {
+  const request = { create_request };
+  const ending = new AbortController();
+  try {
+    const headers = { "grpc-metadata-hasleader": "true" };
+    const { body } = await post("watch", request, AbortSignal.any([signal, ending.signal]), headers);
+    const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+    let rest = "";
+    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+      const lines = chunk.value.split("\n");
+      lines[0] = rest + lines[0];
+      rest = lines.pop();
+      yield* lines.map((line) => resultOf(JSON.parse(line), request));
     }
+    throw new Error("The member has ended the watch.");
+  } catch (error) {
+    throw explained(error);
+  } finally {
+    ending.abort();
   }
 }
 
-/** The key-value at a revision, or now; undefined if there is none. */
-export const get = async (key, revision) =>
-  (await call("kv/range", { key: btoa(key), revision, serializable: true })).kvs?.[0];
+function resultOf({ result, error }, request) {
+  if (error) {
+    throw errorOf(error, request);
+  }
+  if (result.compact_revision) {
+    throw Object.assign(new Error("The changes have been compacted."), { isCompacted: true });
+  }
+  if (result.canceled) {
+    const message = (result.cancel_reason ?? "The member has ended the watch.").replace(/^rpc error: .* desc = /, "");
+    throw errorOf({ code: message.includes("permission denied") ? PERMISSION_DENIED : undefined, message }, request);
+  }
+  return result;
+}
+
+/** The key-value in this member's store, with further fields of the request; undefined if there is none. */
+export const get = async (key, fields, signal) =>
+  (await call("kv/range", { key: btoa(key), serializable: true, ...fields }, signal)).kvs?.[0];

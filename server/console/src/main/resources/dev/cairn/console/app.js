@@ -1,70 +1,76 @@
 // Shows the view that the address names, such as #keys?prefix=/a/. A view is a module whose function show() takes the
-// parameters and a signal that aborts when the user leaves. It returns the content.
+// parameters and a signal that aborts when the user leaves. It returns the content. Views load through live.js, and
+// write through change.js. All are imported here, because a browser does not fetch a module again that has failed.
 
-import { authenticate, hasToken, identify, logOut, session } from "./api.js";
-import { ask, badge, bar, button, card, data, field, fill, form, h, muted, problem, refresh, repeated } from "./dom.js";
+import { hasToken, identify, logOut, session } from "./api.js";
+import * as audit from "./audit.js";
+import * as clients from "./clients.js";
+import * as cluster from "./cluster.js";
+import * as deleted from "./deleted.js";
+import { closeAll, guardUnload } from "./dialog.js";
+import { data, fill, h } from "./dom.js";
+import * as events from "./events.js";
+import { button } from "./forms.js";
+import { explainReadOnly, withoutRights } from "./hints.js";
+import * as keys from "./keys.js";
+import * as leases from "./leases.js";
+import { live, reloadAll } from "./live.js";
+import * as locks from "./locks.js";
+import { loginDialog, loginPage } from "./login.js";
+import * as metrics from "./metrics.js";
 import { writable } from "./settings.js";
-import { diagnose, followStatus } from "./status.js";
+import { followStatus } from "./status.js";
+import * as usage from "./usage.js";
 import * as user from "./user.js";
+import * as users from "./users.js";
+import * as watch from "./watch.js";
 
-const REFRESH_MILLIS = 2000;
+const VIEWS = { audit, clients, cluster, deleted, events, keys, leases, locks, metrics, usage, users, watch };
+
+/** How soon the page notices that the login has ended, or that the user's rights have changed. */
+const IDENTITY_MILLIS = 2000;
 
 const main = document.querySelector("main");
 const tabs = [...document.querySelectorAll("nav a")];
 let leaving = new AbortController();
-let login;
-let shownAddress;
 
-const loginFields = () => [
-  field("User", "name", { required: true, autocomplete: "username" }),
-  field("Password", "password", { type: "password", autocomplete: "current-password" }),
-];
-
-session.logIn = async () => {
-  // Calls that fail together share one dialog.
-  login ??= ask("Log in", "Log in", loginFields(), ({ name, password }) => authenticate(name, password));
-  await login;
-  login = null;
-};
-
-async function route() {
+function route() {
   leaving.abort();
-  main.ariaBusy = "true";
-  // What stays while the next view loads would pass for its content, and its buttons would act on other keys.
-  if (location.hash !== shownAddress) {
-    fill(main, muted("Loading…"));
-  }
-  shownAddress = location.hash;
   const { signal } = (leaving = new AbortController());
-  // A browser does not fetch a module again that has failed to load, until the page is reloaded.
-  const content = await load(signal).catch((error) => [problem(error), button("Try again", () => location.reload())]);
-  if (!signal.aborted) {
-    main.ariaBusy = "false";
-    fill(main, content).focus({ preventScroll: true });
-  }
+  markTab(tabs.find((tab) => tab.hash === location.hash.split("?")[0]));
+  fill(
+    main,
+    live(signal, IDENTITY_MILLIS, () => identify(signal), draw),
+  ).focus({ preventScroll: true });
 }
 
-async function load(signal) {
-  const identity = await identify(signal);
-  user.setIdentity(identity);
+function draw(identity, signal) {
   showIdentity(identity);
-  tabs.forEach((tab) => (tab.hidden = !user[tab.dataset.needs]()));
   if (!identity) {
+    tabs.forEach((tab) => (tab.hidden = true));
     setTitle("Log in");
     return loginPage(signal);
   }
+  user.setIdentity(identity);
+  tabs.forEach((tab) => (tab.hidden = user[tab.dataset.needs]?.() === false));
   const [name] = location.hash.split("?");
-  const home = user.isRoot() || !user.readsKeys() ? "#cluster" : "#keys";
+  const home = user.isRoot() || !user.usesKeys() ? "#cluster" : "#keys";
   const offered = (hash) => tabs.find((tab) => tab.hash === hash && !tab.hidden);
   const current = offered(name) ?? offered(home);
-  tabs.forEach((tab) => (tab.ariaCurrent = tab === current ? "page" : null));
-  setTitle(current.textContent.trim(), identity.member);
+  markTab(current, identity.member);
   const query = current.hash === name ? location.hash.slice(name.length) : "";
-  const view = await import(`./${current.hash.slice(1)}.js`);
-  return view.show(Object.fromEntries(new URLSearchParams(query)), signal);
+  return [
+    !user.usesKeys() && withoutRights(),
+    VIEWS[current.hash.slice(1)].show(Object.fromEntries(new URLSearchParams(query)), signal),
+  ];
 }
 
-function setTitle(title, member) {
+function markTab(current, member) {
+  tabs.forEach((tab) => (tab.ariaCurrent = tab === current ? "page" : null));
+  setTitle(current?.textContent.trim(), member);
+}
+
+function setTitle(title = "", member) {
   document.querySelector("h1").textContent = title;
   document.title = [title, member, "Cairn"].filter(Boolean).join(" · ");
 }
@@ -77,40 +83,14 @@ function showIdentity(identity) {
   fill(
     document.getElementById("identity"),
     identity && h("span", {}, identity.user && [data(identity.user), " at "], data(identity.member)),
-    !writable && badge("neutral", "read-only"),
+    !writable && button("read-only", explainReadOnly),
     identity && hasToken() && button("Log out", leave),
   );
 }
 
-/** A login needs a quorum, so this page shows what the diagnosis tells anyone. */
-async function loginPage(signal) {
-  const { findings } = await import("./findings.js");
-  const failure = h("div");
-  const logIn = async ({ name, password }) => {
-    await authenticate(name, password);
-    refresh();
-  };
-  const layout = (submit) => [loginFields(), failure, bar(submit)];
-  const describe = (diagnosis) => [
-    !diagnosis.leader && muted("Nobody can log in until the cluster has a leader."),
-    findings(diagnosis),
-  ];
-  return h(
-    "div",
-    { className: "login" },
-    card(
-      null,
-      form("Log in", layout, logIn, (error) => fill(failure, problem(error))),
-    ),
-    h(
-      "div",
-      {},
-      repeated(REFRESH_MILLIS, signal, async () => describe(await diagnose())),
-    ),
-  );
-}
-
-document.getElementById("refresh").onclick = refresh;
-addEventListener("hashchange", route);
+session.logIn = loginDialog;
+document.getElementById("refresh").onclick = reloadAll;
+addEventListener("beforeunload", guardUnload);
+addEventListener("hashchange", ({ oldURL }) => (closeAll() ? route() : history.pushState(null, "", oldURL)));
 followStatus();
 route();

@@ -26,6 +26,9 @@ export function keyText(bytes) {
   );
 }
 
+/** A key as a person would type it; null if it has bytes that only keyText() can show. */
+export const plainText = (bytes) => (/%(?!25)/.test(keyText(bytes)) ? null : toText(bytes));
+
 export const parseKey = (text) =>
   fromText(text).replace(/%([0-9a-f]{2})/gi, (_, digits) => String.fromCharCode(parseInt(digits, 16)));
 

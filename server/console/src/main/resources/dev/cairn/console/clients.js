@@ -1,18 +1,19 @@
 // The load on all members, by user and by connection.
 
 import { call } from "./api.js";
-import { card, data, h, meter, muted, repeated, table } from "./dom.js";
+import { card, data, h, meter, muted, table } from "./dom.js";
 import { count, hexId, size } from "./format.js";
+import { live } from "./live.js";
 import { diagnose, nameOf } from "./status.js";
 
 const REFRESH_MILLIS = 3000;
 const TITLES = ["Share", "Requests/s", "Reads/s", "Writes/s", "In/s", "Out/s", "Watchers", "Slow", "Errors"];
 
 export function show(parameters, signal) {
-  return repeated(REFRESH_MILLIS, signal, async () => {
-    const [clients, { members }] = await Promise.all([call("cairn/clients", {}, signal), diagnose()]);
-    return describe(clients, new Map(members.map((member) => [member.id, nameOf(member)])));
-  });
+  const load = () => Promise.all([call("cairn/clients", {}, signal), diagnose()]);
+  return live(signal, REFRESH_MILLIS, load, ([clients, { members }]) =>
+    describe(clients, new Map(members.map((member) => [member.id, nameOf(member)]))),
+  );
 }
 
 function describe({ users = [], connections = [], total = {}, missing_members: missing }, names) {

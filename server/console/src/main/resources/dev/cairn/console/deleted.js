@@ -1,25 +1,16 @@
 // Keys that were deleted after the last compaction, grouped by the revision that deleted them, and their restoration.
 
-import { batches, readAll, writeAll } from "./batches.js";
-import { decode, parseKey } from "./bytes.js";
-import {
-  badge,
-  button,
-  card,
-  change,
-  checkbox,
-  field,
-  filter,
-  h,
-  keyLink,
-  keyList,
-  muted,
-  pending,
-  table,
-} from "./dom.js";
+import { limited, watch } from "./api.js";
+import { BulkWrite, readAll } from "./batches.js";
+import { decode, parseKey, prefixRange } from "./bytes.js";
+import { change } from "./change.js";
+import { badge, card, h, keyLink, keyList, muted, table } from "./dom.js";
 import { count, counted, size } from "./format.js";
+import { button, checkbox, filter, keyFields } from "./forms.js";
+import { readOnly, rights } from "./hints.js";
+import { live, ONCE } from "./live.js";
 import { search } from "./search.js";
-import { homePrefix, mayWrite, ownPrefixes, prefixField } from "./user.js";
+import { mayWrite, prefixIn } from "./user.js";
 
 /** The browser holds the names of all of them. */
 const KEYS_MAX = 100_000;
@@ -28,23 +19,21 @@ const DELETIONS_SHOWN = 100;
 const KEYS_SHOWN = 3;
 
 export function show(parameters, signal) {
-  const { search: text = "" } = parameters;
-  const prefix = parameters.prefix || homePrefix();
-  const request = { prefix: btoa(parseKey(prefix)), text: btoa(parseKey(text)), among: "DELETED" };
+  const prefix = prefixIn(parameters);
+  const text = parseKey(parameters.search ?? "");
+  const request = { prefix: btoa(prefix), text: btoa(text), among: "DELETED" };
+  const load = () => search(request, KEYS_MAX, CALLS_MAX, signal);
   return [
-    ownPrefixes("deleted"),
-    filter("deleted", "Find", prefixField(prefix), field("Key contains", "search", { value: text })),
-    pending(async () => describe(await search(request, KEYS_MAX, CALLS_MAX, signal))),
+    rights("deleted"),
+    filter("deleted", "Find", keyFields(["Prefix", "prefix", prefix], ["Key contains", "search", text])),
+    live(signal, ONCE, load, (found) => describe(found, { prefix, text, next: found.next, signal })),
     muted("Deleted keys are kept until the next compaction. A key's history names who deleted it."),
+    readOnly("restore keys"),
   ];
 }
 
-function describe({ entries, next }) {
-  const byRevision = new Map();
-  for (const entry of entries) {
-    const revision = entry.deleted_revision;
-    (byRevision.get(revision) ?? byRevision.set(revision, []).get(revision)).push(entry);
-  }
+function describe({ entries, next }, searched) {
+  const byRevision = Map.groupBy(entries, (entry) => entry.deleted_revision);
   const newest = [...byRevision].sort(([one], [other]) => other - one).slice(0, DELETIONS_SHOWN);
   const row = ([revision, keys]) => [
     revision,
@@ -56,12 +45,12 @@ function describe({ entries, next }) {
       keys.length > KEYS_SHOWN && h("small", {}, `and ${count(keys.length - KEYS_SHOWN)} more`),
     ],
     size(keys.reduce((sum, { value_bytes = 0 }) => sum + Number(value_bytes), 0)),
-    mayWrite(decode(keys[0].key)) && button("Restore", () => restore(keys)),
+    mayWrite(decode(keys[0].key)) && button("Restore", async () => restore(keys, await writtenAgain(keys, searched))),
   ];
   return card(
     [
       counted(entries.length, "deleted key"),
-      byRevision.size > 1 && mayWrite() && button("Restore all", () => restore(entries)),
+      byRevision.size > 1 && mayWrite() && button("Restore all", () => restore(entries, [])),
     ],
     next &&
       h(
@@ -81,28 +70,61 @@ function describe({ entries, next }) {
   );
 }
 
+/** A search lists a key under its last deletion only. A watch tells which other keys that revision has deleted. */
+async function writtenAgain(entries, { prefix, text, next, signal }) {
+  const revision = entries[0].deleted_revision;
+  const listed = new Set(entries.map(({ key }) => key));
+  const range = { ...prefixRange(prefix), ...(next && { range_end: next }) };
+  const request = { ...range, start_revision: revision, filters: ["NOPUT"], fragment: true };
+  const others = [];
+  for await (const { events = [], fragment } of watch(request, limited(signal))) {
+    for (const { kv } of events) {
+      if (kv.mod_revision === revision && !listed.has(kv.key) && decode(kv.key).includes(text)) {
+        others.push(kv.key);
+      }
+    }
+    if (events.length > 0 && (!fragment || events.at(-1).kv.mod_revision !== revision)) {
+      break;
+    }
+  }
+  return others;
+}
+
 /** Keys with a lease are left out by default: a lock that came back without its lease would be held for ever. */
-function restore(entries) {
+function restore(entries, others) {
   const leased = entries.filter(({ lease }) => lease).length;
   const content = [
     keyList(entries.map(({ key }) => key)),
     muted("Each gets its last value as a new revision. Keys that exist again are left alone."),
+    others.length > 0 && [
+      h(
+        "p",
+        { className: "warning" },
+        `Not included: ${counted(others.length, "key")} that this revision has deleted too, but that somebody wrote again later. `,
+        "If such a key was deleted again, it is in a newer row.",
+      ),
+      keyList(others),
+    ],
     leased > 0 && checkbox(`Also the ${counted(leased, "key")} that had a lease; they will not expire`, "leased"),
   ];
-  return change(`Restore ${counted(entries.length, "key")}`, "Restore", content, async (values) => {
-    const chosen = entries.filter(({ lease }) => values.leased || !lease);
-    const written = await writeAll(lastValues(chosen));
+  let bulk;
+  return change(`Restore ${counted(entries.length, "key")}`, "Restore", content, async (values, job) => {
+    bulk ??= new BulkWrite(
+      entries.filter(({ lease }) => values.leased || !lease).map((entry) => ({ ...entry, lease: undefined })),
+      lastValues,
+    );
+    await bulk.run(job);
+    const { written, changed } = bulk;
     const skipped = [
-      chosen.length < entries.length && `${count(leased)} that had a lease`,
-      written < chosen.length && `${count(chosen.length - written)} that exist again`,
+      written + changed.length < entries.length && `${count(leased)} that had a lease`,
+      changed.length > 0 && `${count(changed.length)} that exist again`,
+      others.length > 0 && `${count(others.length)} that were written again`,
     ].filter(Boolean);
     return `Restored ${counted(written, "key")}${skipped.length ? `; skipped ${skipped.join(" and ")}` : ""}.`;
   });
 }
 
-async function* lastValues(entries) {
-  for (const batch of batches(entries, ({ key, value_bytes = 0 }) => 2 * key.length + Number(value_bytes))) {
-    const ranges = batch.map(({ key, deleted_revision }) => ({ key, revision: String(BigInt(deleted_revision) - 1n) }));
-    yield (await readAll(ranges)).map(({ key, value }) => ({ key, value }));
-  }
+async function lastValues(batch, signal) {
+  const ranges = batch.map(({ key, deleted_revision }) => ({ key, revision: String(BigInt(deleted_revision) - 1n) }));
+  return (await readAll(ranges, signal)).map(({ value = "" }) => value);
 }

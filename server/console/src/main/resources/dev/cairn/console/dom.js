@@ -15,23 +15,37 @@ export function h(tag, properties, ...children) {
 }
 
 export function fill(element, ...children) {
-  element.replaceChildren(...present(children));
+  // Spreading a long list into arguments would overflow the stack.
+  const fragment = new DocumentFragment();
+  present(children).forEach((child) => fragment.append(child));
+  element.replaceChildren(fragment);
   return element;
 }
 
 export const bar = (...children) => h("div", { className: "bar" }, children);
 export const heading = (...children) => h("h2", {}, children);
 export const muted = (...children) => h("p", { className: "muted" }, children);
-export const problem = (error) => h("p", { className: "error", role: "alert" }, error.message);
-export const keyName = (bytes) => h("span", { className: "data" }, keyText(bytes));
+export const problem = (error, lead) => h("p", { className: "error", role: "alert" }, lead, error.message);
 export const link = (view, parameters, ...children) => h("a", { href: address(view, parameters) }, children);
 export const keyLink = (bytes) => link("keys", { key: keyText(bytes) }, keyName(bytes));
 export const address = (view, parameters) => `#${view}?${new URLSearchParams(parameters)}`;
-export const refresh = () => dispatchEvent(new HashChangeEvent("hashchange"));
 
 export function go(view, parameters) {
+  const oldURL = location.href;
   history.pushState(null, "", address(view, parameters));
-  refresh();
+  dispatchEvent(new HashChangeEvent("hashchange", { oldURL }));
+}
+
+/** A key as its text. Bytes that cannot be seen are marked, and so differ from a "%" and digits in the key. */
+export function keyName(bytes) {
+  const part = (text, i) => (text === "%25" ? "%" : i % 2 ? h("mark", {}, text) : text);
+  return h(
+    "span",
+    { className: "data" },
+    keyText(bytes)
+      .split(/(%[0-9A-F]{2})/)
+      .map(part),
+  );
 }
 
 /** Stored text, with a visible mark for each character that would be invisible or would reorder others. */
@@ -71,136 +85,11 @@ export const keyList = (keys, total = keys.length) =>
     total > LISTED_KEYS && h("li", { className: "muted" }, `and ${count(total - LISTED_KEYS)} more`),
   );
 
-/** Keeps the form around it from being sent until the user accepts. Nothing if there are no texts. */
-export const warnings = (texts, acceptance) =>
-  texts.length > 0 &&
-  h(
-    "div",
-    { className: "callout", role: "alert" },
-    texts.map((text) => h("p", {}, prose(text))),
-    h("label", {}, h("input", { type: "checkbox", required: true }), " ", acceptance),
-  );
-
 export function notify(text, className = "") {
   const notice = Object.assign(document.getElementById("notice"), { textContent: text, className });
   clearTimeout(noticeTimer);
   noticeTimer = setTimeout(() => fill(notice), NOTICE_MILLIS);
 }
-
-/** Runs an action once at a time. The control is not disabled, because it would lose the keyboard's focus. */
-async function busy(control, action, onError = (error) => notify(error.message, "error")) {
-  if (control.ariaDisabled !== "true") {
-    control.ariaDisabled = "true";
-    try {
-      await action();
-    } catch (error) {
-      onError(error);
-    } finally {
-      control.ariaDisabled = null;
-    }
-  }
-}
-
-export function button(label, action) {
-  const element = h("button", { type: "button", onclick: () => busy(element, action) }, label);
-  return element;
-}
-
-export const field = (label, name, properties) =>
-  h(
-    "label",
-    {},
-    label,
-    " ",
-    h("input", { name, autocomplete: "off", autocapitalize: "off", spellcheck: false, ...properties }),
-  );
-export const checkbox = (label, name, checked) =>
-  h("label", {}, h("input", { type: "checkbox", name, checked }), " ", label);
-export const choice = (label, name, options, chosen) =>
-  h(
-    "label",
-    {},
-    label,
-    " ",
-    h(
-      "select",
-      { name },
-      options.map((value) => h("option", { value, selected: value === chosen }, value)),
-    ),
-  );
-
-export function form(verb, layout, action, onError) {
-  const submit = h("button", { type: "submit" }, verb);
-  const onsubmit = (event) => {
-    event.preventDefault();
-    busy(submit, () => action(Object.fromEntries(new FormData(event.target))), onError);
-  };
-  return h("form", { onsubmit }, layout(submit));
-}
-
-/** Fields whose values become the parameters of a view. */
-export const filter = (view, verb, ...fields) =>
-  form(
-    verb,
-    (submit) => bar(fields, submit),
-    (values) => go(view, values),
-  );
-
-/**
- * A dialog that stays open, with its input, while the action fails or returns false. Resolves to whether the action was
- * done. Without a verb it only shows the content.
- */
-export function ask(title, verb, content, action) {
-  const failure = h("div");
-  const layout = (submit) => [
-    heading(title),
-    content,
-    failure,
-    bar(
-      verb && submit,
-      button(verb ? "Cancel" : "Close", () => dialog.close()),
-    ),
-  ];
-  const act = async (values) => {
-    fill(failure);
-    if ((await action(values)) !== false) {
-      dialog.close("done");
-    }
-  };
-  const dialog = h(
-    "dialog",
-    { ariaLabel: title },
-    form(verb, layout, act, (error) => fill(failure, problem(error))),
-  );
-  document.body.append(dialog);
-  dialog.showModal();
-  return new Promise((resolve) => {
-    dialog.onclose = () => {
-      dialog.remove();
-      resolve(dialog.returnValue === "done");
-    };
-  });
-}
-
-/** As ask(); afterwards the view is loaded again. The action may return a text for the user. */
-export async function change(title, verb, content, action) {
-  let result;
-  const isDone = await ask(title, verb, content, async (values) => (result = await action(values)));
-  if (isDone) {
-    notify(typeof result === "string" ? result : `${title}: done.`);
-    refresh();
-  }
-  return isDone;
-}
-
-/** As change(), but the user has to type a word first. */
-export const guardedChange = (title, verb, word, content, action) =>
-  change(title, verb, [content, field(["Type ", data(word), " to confirm"], "confirmation")], (values) => {
-    if (values.confirmation !== word) {
-      throw new Error("The confirmation does not match.");
-    }
-    return action(values);
-  });
 
 export function table(titles, rows, empty = "None.") {
   const row = (tag, cells) =>
@@ -225,56 +114,6 @@ export function table(titles, rows, empty = "None.") {
         ),
       )
     : muted(empty);
-}
-
-/** Notes the time, from which the age of the view follows. */
-function loaded(place, content) {
-  fill(place, content).dataset.loaded = Date.now();
-}
-
-/** A place for content that is being loaded. It shows a failure instead. */
-export function pending(load) {
-  const place = h("div", {}, muted("Loading…"));
-  load().then(
-    (content) => loaded(place, content),
-    (error) => fill(place, problem(error)),
-  );
-  return place;
-}
-
-/**
- * As pending(), and loads again after each pause, but not while the page is hidden or the user works in it. A failure
- * appears above the last content.
- */
-export function repeated(pauseMillis, signal, load) {
-  const failure = h("div");
-  const place = h("div", {}, muted("Loading…"));
-  const isInUse = () =>
-    document.querySelector("dialog") ||
-    place.querySelector(":focus-visible, :active") ||
-    (!getSelection().isCollapsed && place.contains(getSelection().anchorNode));
-  const again = async (isFirst) => {
-    if (signal.aborted) {
-      return;
-    }
-    if (isFirst || !(document.hidden || isInUse())) {
-      try {
-        const content = await load();
-        const offsets = Array.from(place.querySelectorAll(".scroll"), (each) => each.scrollLeft);
-        loaded(place, content);
-        place.querySelectorAll(".scroll").forEach((each, i) => (each.scrollLeft = offsets[i] ?? 0));
-        fill(failure);
-      } catch (error) {
-        fill(failure, problem(error));
-        if (!place.dataset.loaded) {
-          fill(place);
-        }
-      }
-    }
-    setTimeout(again, pauseMillis);
-  };
-  again(true);
-  return [failure, place];
 }
 
 export function download(name, parts) {

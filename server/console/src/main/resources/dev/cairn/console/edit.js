@@ -1,80 +1,76 @@
-// Changes of keys. Each is a transaction that fails if the keys have changed since the user saw them.
+// The dialogs that create, edit, restore and delete keys.
 
-import { call } from "./api.js";
-import { decode, fromText, hex, keyText, parseKey, prefixRange, toText } from "./bytes.js";
-import { ask, change, checkbox, field, guardedChange, h, keyList, keyName, muted, warnings } from "./dom.js";
+import { call, get } from "./api.js";
+import { foundBy, ifUnchanged } from "./batches.js";
+import { decode, keyText, plainText, prefixRange } from "./bytes.js";
+import { change, guardedChange } from "./change.js";
+import { ask } from "./dialog.js";
+import { h, keyList, keyName, muted } from "./dom.js";
+import { editor } from "./editor.js";
 import { counted } from "./format.js";
-import { jsonFault } from "./json.js";
-import { comparison } from "./value.js";
+import { field, keyFields } from "./forms.js";
+import { save } from "./save.js";
+import { mayWrite } from "./user.js";
 
 const PREVIEW_KEYS = 10;
 
-/** `seen` is the key-value that the user saw; undefined if the key did not exist. */
-async function ifUnchanged(key, seen, operation) {
-  const compare = [{ key: btoa(key), target: "MOD", mod_revision: seen?.mod_revision ?? 0 }];
-  if (!(await call("kv/txn", { compare, success: [operation] })).succeeded) {
-    throw new Error(seen ? "The key has changed since it was read. Nothing was written." : "The key exists already.");
-  }
-}
-
-const put = (key, seen, value) =>
-  ifUnchanged(key, seen, { request_put: { key: btoa(key), value: btoa(value), lease: seen?.lease } });
-
-/** A text area would change carriage returns and hide control characters, so such values are edited in hex. */
-function editor(value) {
-  const text = toText(value);
-  const inHex = text === null || /(?![\n\t])\p{Cc}/u.test(text);
-  const area = h("textarea", {
-    name: "value",
-    rows: 12,
-    spellcheck: false,
-    value: inHex ? Array.from(value, hex).join(" ") : text,
+/** Resolves to the key if it was created. */
+export async function createKey(start) {
+  const name = keyFields(["Key", "key", start, { required: true }]);
+  const value = await editor(() => fields.querySelector("input").value, "");
+  const fields = h(
+    "div",
+    {},
+    h("div", { className: "line" }, name),
+    value.element,
+    h(
+      "div",
+      { className: "line" },
+      field("Expires after, in seconds", "ttl", { type: "number", min: 1, placeholder: "never" }),
+      field("or with the lease", "lease", { pattern: "[0-9a-fA-F]{1,16}", placeholder: "its ID in hex" }),
+    ),
+  );
+  const created = ask("New key", "Review", fields, async ({ key, ttl, lease }) => {
+    if (!mayWrite(key)) {
+      throw new Error(`You lack the right to write ${keyText(key)}.`);
+    }
+    if (ttl && lease) {
+      throw new Error("Give a time or a lease, not both.");
+    }
+    const id = lease ? String(BigInt.asIntN(64, BigInt(`0x${lease}`))) : undefined;
+    return (await save("New key", "Create", { key, ...(await value.read()), ttl, lease: id })) && key;
   });
-  const read = (values) => (values.hex ? parseHex(area.value) : fromText(area.value));
-  return { fields: [h("label", {}, "Value", area), checkbox("The value is in hex", "hex", inHex)], read };
+  fields.querySelector("input").setSelectionRange(Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+  return created.finally(value.close);
 }
 
-function parseHex(text) {
-  const digits = text.replace(/\s/g, "");
-  if (digits.length % 2 || /[^0-9a-f]/i.test(digits)) {
-    throw new Error("Expected pairs of hexadecimal digits.");
+export async function editKey(key, seen) {
+  const value = await editor(() => key, decode(seen.value));
+  const edited = ask("Edit key", "Review", [keyName(key), value.element], async () =>
+    save("Edit key", "Save", { key, seen, ...(await value.read()) }),
+  );
+  value.focus();
+  return edited.finally(value.close);
+}
+
+export const restoreKey = async (key, revision, value, hadLease) =>
+  save(`Restore revision ${revision}`, "Restore", { key, value, hadLease, seen: await get(key) });
+
+export async function deleteKey(key, shown) {
+  const seen = shown ?? (await get(key, { keys_only: true }));
+  if (!seen) {
+    throw new Error("This key does not exist now.");
   }
-  return parseKey(digits.replace(/../g, "%$&"));
+  const content = [keyName(key), muted("It can be restored until the next compaction.")];
+  return change("Delete key", "Delete", content, async (values, job) => {
+    const deletion = { request_delete_range: { key: btoa(key) } };
+    const response = await job.write("kv/txn", ifUnchanged(btoa(key), seen.mod_revision, deletion));
+    if (!response.succeeded && foundBy(response)) {
+      throw new Error("The key has changed since you saw it. Cancel, and look at it again.");
+    }
+    return response.succeeded ? "Deleted 1 key." : "The key is deleted already.";
+  });
 }
-
-/** The second step of each write: the difference, and whether JSON would break. Resolves to whether it was written. */
-async function review(title, verb, key, seen, value) {
-  const before = decode(seen?.value);
-  const fault = jsonFault(toText(value) ?? value, toText(before));
-  const content = [
-    keyName(key),
-    (seen || value) && (await comparison(key, before, value)),
-    warnings(fault ? [`This is not valid JSON: ${fault}`] : [], "Save it anyway"),
-  ];
-  return change(title, verb, content, () => put(key, seen, value));
-}
-
-export function createKey(prefix) {
-  const { fields, read } = editor("");
-  return ask("New key", "Review", [field("Key", "key", { value: keyText(prefix), required: true }), fields], (values) =>
-    review("New key", "Create", parseKey(values.key), undefined, read(values)),
-  );
-}
-
-export function editKey(key, seen) {
-  const { fields, read } = editor(decode(seen.value));
-  return ask("Edit key", "Review", [keyName(key), fields], (values) =>
-    review("Edit key", "Save", key, seen, read(values)),
-  );
-}
-
-export const restoreKey = (key, seen, revision, value) =>
-  review(`Restore revision ${revision}`, "Restore", key, seen, value);
-
-export const deleteKey = (key, seen) =>
-  change("Delete key", "Delete", keyName(key), () =>
-    ifUnchanged(key, seen, { request_delete_range: { key: btoa(key) } }),
-  );
 
 export async function deletePrefix(prefix) {
   const range = prefixRange(prefix);
@@ -83,26 +79,23 @@ export async function deletePrefix(prefix) {
     throw new Error("No key has this prefix.");
   }
   const preview = [
+    h("p", {}, "All keys that begin with ", keyName(prefix)),
     keyList(
       found.kvs.map(({ key }) => key),
       Number(found.count),
     ),
     muted("They can be restored until the next compaction."),
   ];
-  return guardedChange(
-    `Delete ${counted(found.count, "key")}`,
-    "Delete",
-    keyText(prefix) || "all keys",
-    preview,
-    async () => {
-      const compare = [
-        { ...range, target: "MOD", result: "LESS", mod_revision: String(BigInt(found.header.revision) + 1n) },
-      ];
-      const { succeeded, responses } = await call("kv/txn", { compare, success: [{ request_delete_range: range }] });
-      if (!succeeded) {
-        throw new Error("Keys have changed since this preview. Nothing was deleted.");
-      }
-      return `Deleted ${counted(responses[0].response_delete_range.deleted, "key")}.`;
-    },
-  );
+  const compare = [
+    { ...range, target: "MOD", result: "LESS", mod_revision: String(BigInt(found.header.revision) + 1n) },
+  ];
+  const word = plainText(prefix) ?? keyText(prefix);
+  return guardedChange(`Delete ${counted(found.count, "key")}`, "Delete", word, preview, async (values, job) => {
+    const { succeeded, responses } = await job.write("kv/txn", { compare, success: [{ request_delete_range: range }] });
+    if (!succeeded) {
+      throw new Error("Keys have changed since this preview. Cancel, and look at them again.");
+    }
+    const { deleted } = responses[0].response_delete_range;
+    return deleted ? `Deleted ${counted(deleted, "key")}.` : "The keys are deleted already.";
+  });
 }

@@ -1,6 +1,8 @@
 // The findings of the diagnosis, each with its evidence, its advice and its section of the runbook.
 
-import { badge, button, h, prose } from "./dom.js";
+import { badge, h, prose } from "./dom.js";
+import { button } from "./forms.js";
+import { showSection } from "./runbook.js";
 import { levelOf } from "./status.js";
 
 export const findings = (diagnosis) => (diagnosis.findings ?? []).map(describe);
@@ -11,13 +13,7 @@ function describe(finding) {
   return h(
     "article",
     { className: `card finding ${level}` },
-    h(
-      "h2",
-      {},
-      badge(level, label),
-      prose(summary),
-      runbook && button("Runbook", async () => (await import("./runbook.js")).showSection(runbook)),
-    ),
+    h("h2", {}, badge(level, label), prose(summary), runbook && button("Runbook", () => showSection(runbook, summary))),
     h(
       "ul",
       {},

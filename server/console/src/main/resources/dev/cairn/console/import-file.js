@@ -56,6 +56,6 @@ function warnings({ header, kvs, more, count: total }, keysOnly) {
       `The file is incomplete, as with --limit: it has ${count(kvs.length)} of ${total ? count(total) : "more"} keys.`,
     garbled &&
       `Keys and values must be in Base64, and these look like plain text: ${garbled.key} would become ${keyText(atob(garbled.key))}.`,
-    leased > 0 && `The file has ${counted(leased, "key")} with a lease. Imported keys get none, and do not expire.`,
+    leased > 0 && `The file has ${counted(leased, "key")} with a lease. New keys get none, and do not expire.`,
   ].filter(Boolean);
 }

@@ -13,18 +13,6 @@ export function isJson(text) {
   }
 }
 
-/** What is wrong with a text that is meant as JSON, because it begins like JSON or replaces JSON; otherwise null. */
-export function jsonFault(text, replaced) {
-  try {
-    if (isJson(replaced) || /^\s*(\{|\[\s*[[{"\d])/.test(text)) {
-      JSON.parse(text);
-    }
-    return null;
-  } catch (error) {
-    return error.message;
-  }
-}
-
 /** Splits indented JSON into the lines before, of and after managedFields; null if it has none. */
 export function splitAtManagedFields(json) {
   const match = MANAGED_FIELDS.exec(json);
@@ -34,7 +22,7 @@ export function splitAtManagedFields(json) {
 export function indent(json) {
   let depth = 0;
   const newLine = () => "\n" + "  ".repeat(Math.min(depth, INDENT_LEVELS_MAX));
-  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
     switch (token) {
       case "{":
       case "[":
@@ -49,7 +37,7 @@ export function indent(json) {
       case ":":
         return ": ";
       default:
-        return token.trim();
+        return token.startsWith('"') ? token : token.replace(/\s/g, "");
     }
   });
 }

@@ -1,167 +1,173 @@
-// The tree of keys and the search. The server sends one page of one level at a time.
+// The view of keys: the tree or the result of a search, the actions on the open folder, and the selected key.
 
-import { call } from "./api.js";
-import { decode, keyText, parseKey, prefixRange } from "./bytes.js";
-import { bar, button, card, checkbox, field, fill, filter, h, keyName, link, muted, pending, problem } from "./dom.js";
-import { count, counted, size } from "./format.js";
-import { search } from "./search.js";
-import { homePrefix, mayWrite, ownPrefixes, prefixField, readsPrefixes } from "./user.js";
+import { keyText, parseKey } from "./bytes.js";
+import { address, bar, card, fill, go, h, keyName, muted } from "./dom.js";
+import { createKey, deleteKey, deletePrefix } from "./edit.js";
+import { button, checkbox, filter, keyFields, valuesOf } from "./forms.js";
+import { readOnly, rights } from "./hints.js";
+import { describe } from "./key.js";
+import { Folders, Matches, Range } from "./listing.js";
+import { live, ONCE } from "./live.js";
+import { exportKeys, importKeys } from "./transfer.js";
+import { tree } from "./tree.js";
+import { listablePrefixOf, mayRead, mayWrite, prefixIn, readsPrefixes, startOfNewKey } from "./user.js";
 
-const SEARCH_CALLS_MAX = 25;
+const REFRESH_MILLIS = 3000;
 
-/** Folders stay open when the view is loaded again. */
-const opened = new Set();
+export const show = (parameters, signal) => new KeysView(parameters, signal).content();
 
-export function show(parameters, signal) {
-  const { separator = "/", search: text = "", values, key } = parameters;
-  const prefix = parameters.prefix || homePrefix();
-  const detail = h(
-    "section",
-    { ariaLabel: "Key", tabIndex: -1 },
-    h("p", { className: "placeholder" }, "Select a key to see its value and history."),
-  );
-  const select = (bytes) =>
-    fill(
-      detail,
-      pending(async () => (await import("./key.js")).describe(bytes)),
-    );
-  if (key) {
-    select(parseKey(key));
-  }
-  if (!readsPrefixes()) {
-    return [ownPrefixes("keys"), detail];
-  }
-  const tree = new Tree(parameters, parseKey(separator), select, signal);
-  const first = async () => {
-    const root = parseKey(prefix);
-    const items = await (text
-      ? tree.search({ prefix: btoa(root), text: btoa(parseKey(text)), in_values: !!values })
-      : tree.level(root));
-    performance.mark("keys-shown");
-    return h("ul", { className: "tree" }, items);
-  };
-  const fields = filter(
-    "keys",
-    "Show",
-    prefixField(prefix),
-    field("Separator", "separator", { value: separator, size: 2 }),
-    field("Search", "search", { value: text }),
-    checkbox("in values too", "values", !!values),
-  );
-  // The prefix as typed, whether or not the tree shows it yet.
-  const typed = () => parseKey(fields.elements.prefix.value || homePrefix());
-  const action = (label, module, name) => button(label, async () => (await import(module))[name](typed()));
-  const actions = bar(
-    mayWrite() && [action("New key", "./edit.js", "createKey"), action("Import", "./transfer.js", "importKeys")],
-    action("Export prefix", "./transfer.js", "exportKeys"),
-    mayWrite() && action("Delete prefix", "./edit.js", "deletePrefix"),
-  );
-  return [ownPrefixes("keys"), fields, h("div", { className: "split" }, card(null, actions, pending(first)), detail)];
-}
+class KeysView {
+  selected;
 
-class Tree {
-  constructor(parameters, separator, select, signal) {
-    Object.assign(this, { parameters, separator, select, signal, counting: Promise.resolve() });
+  /** What the buttons above the tree act on: the folder last opened, that of the selected key, or the prefix. */
+  folder;
+
+  #folderName = h("div", { className: "folder" });
+  #detail = h("section", { ariaLabel: "Key" });
+  #leavingKey = new AbortController();
+  #mustScroll = false;
+  #list;
+
+  constructor(parameters, signal) {
+    Object.assign(this, { parameters, signal });
+    this.root = prefixIn(parameters);
+    this.separator = parseKey(parameters.separator ?? "/");
+    this.text = parseKey(parameters.search ?? "");
+    this.source = this.#source();
+    this.isTree = this.source instanceof Folders;
   }
 
-  async level(prefix, from) {
-    const { entries = [], next } = await call(
-      "cairn/browse",
-      { prefix: btoa(prefix), separator: btoa(this.separator), from },
-      this.signal,
-    );
-    const items = entries.map((entry) =>
-      entry.folder ? this.folder(entry, prefix, entries.length === 1) : this.leaf(entry, prefix),
-    );
-    return [
-      items.length ? items : h("li", {}, muted("No keys.")),
-      next && more("More", () => this.level(prefix, next)),
-    ];
-  }
-
-  async search(request, examined = 0) {
-    const page = await search(request, 1, SEARCH_CALLS_MAX, this.signal);
-    examined += page.examined;
-    const progress = `${counted(examined, "key")} searched`;
-    return [
-      page.entries.map((entry) => this.leaf(entry, "")),
-      page.next
-        ? more(`${progress}; continue`, () => this.search({ ...request, from: page.next }, examined))
-        : h("li", {}, muted(`All ${progress}.`)),
-    ];
-  }
-
-  /** The server counts only small folders. The others are counted afterwards, one at a time. */
-  keyCount(entry) {
-    const label = h("small", {}, entry.more_keys ? `${count(entry.keys)}+ keys` : counted(entry.keys, "key"));
-    if (entry.more_keys) {
-      const request = { ...prefixRange(decode(entry.key)), count_only: true, serializable: true };
-      this.counting = this.counting
-        .then(async () => fill(label, counted((await call("kv/range", request, this.signal)).count, "key")))
-        // The lower bound stays.
-        .catch(() => {});
+  #source() {
+    const { start, end = "", values } = this.parameters;
+    if (start) {
+      return new Range(parseKey(start), parseKey(end), this.signal);
     }
-    return label;
+    if (!readsPrefixes()) {
+      return null;
+    }
+    return this.text
+      ? new Matches({ prefix: btoa(this.root), text: btoa(this.text), in_values: !!values }, this.signal)
+      : new Folders(this.root, this.separator, this.signal);
   }
 
-  folder(entry, parent, isOnlyEntry) {
-    const key = decode(entry.key);
-    const children = h("ul");
-    const ontoggle = async ({ target }) => {
-      if (target.open) {
-        opened.add(key);
-        fill(children, await this.level(key).catch(problem));
-      } else {
-        opened.delete(key);
-      }
-    };
-    const open = opened.has(key) || (isOnlyEntry && !parent) || parseKey(this.parameters.key ?? "").startsWith(key);
-    return h(
-      "li",
-      {},
-      h(
-        "details",
-        { open, ontoggle },
-        h("summary", {}, keyName(key.slice(parent.length)), this.keyCount(entry)),
-        children,
+  content() {
+    this.#setFolder(this.root);
+    fill(this.#detail, h("p", { className: "placeholder" }, "Select a key to see its value and history."));
+    if (this.parameters.key) {
+      this.#reveal(parseKey(this.parameters.key));
+    }
+    return [
+      rights("keys"),
+      readsPrefixes() && this.#filter(),
+      h("div", { className: "split" }, card(null, this.#actions(), this.source && this.#tree()), this.#detail),
+      readOnly("edit keys"),
+    ];
+  }
+
+  #filter() {
+    const fields = keyFields(
+      ["Prefix", "prefix", this.root],
+      ["Separator", "separator", this.separator, { size: 2 }],
+      ["Search", "search", this.text],
+    );
+    const element = filter("keys", "Show", fields, checkbox("in values too", "values", !!this.parameters.values));
+    element.oninput = ({ target }) =>
+      target.name === "prefix" && this.#setFolder(prefixIn({ prefix: valuesOf(element, keyText).prefix }));
+    return element;
+  }
+
+  /** A list that is not a tree has no folder, and its user would expect an action to take just the listed keys. */
+  #actions() {
+    return [
+      this.isTree && this.#folderName,
+      bar(
+        mayWrite() && [button("New key", () => this.create(this.folder)), button("Import", importKeys)],
+        this.isTree && button("Export prefix", () => exportKeys(this.folder)),
+        this.isTree && mayWrite() && button("Delete prefix", () => this.deleteFolder(this.folder)),
       ),
-    );
+    ];
   }
 
-  leaf(entry, parent) {
-    const key = decode(entry.key);
-    const item = link(
-      "keys",
-      { ...this.parameters, key: keyText(key) },
-      keyName(key.slice(parent.length) || key),
-      h("small", {}, size(entry.value_bytes)),
+  #tree() {
+    const pauseMillis = this.source instanceof Matches ? ONCE : REFRESH_MILLIS;
+    this.#list = live(
+      this.signal,
+      pauseMillis,
+      (isRoutine) => this.source.load(isRoutine),
+      (level) => tree(level, this),
     );
-    item.ariaCurrent = keyText(key) === this.parameters.key ? "true" : null;
-    item.onclick = (event) => {
-      if (!event.ctrlKey && !event.metaKey) {
-        // The tree keeps its pages and its position.
-        event.preventDefault();
-        history.pushState(null, "", item.href);
-        document.querySelector(".tree [aria-current]")?.removeAttribute("aria-current");
-        item.ariaCurrent = "true";
-        this.select(key).focus();
+    this.#list.addEventListener("drawn", () => {
+      performance.mark("keys-shown");
+      const current = this.#mustScroll && this.#list.querySelector("[aria-current]");
+      if (current) {
+        current.scrollIntoView({ block: "nearest" });
+        this.#mustScroll = false;
       }
-    };
-    return h("li", {}, item);
+    });
+    return this.#list;
   }
-}
 
-/** A button that is replaced by the next page. */
-function more(label, load) {
-  const item = h(
-    "li",
-    {},
-    button(label, async () => {
-      const page = h("ul", {}, await load());
-      const first = page.querySelector("a, summary, button");
-      item.replaceWith(...page.children);
-      first?.focus();
-    }),
-  );
-  return item;
+  #setFolder(folder) {
+    this.folder = folder;
+    fill(this.#folderName, muted(folder ? ["Open folder: ", keyName(folder)] : "No folder is open."));
+  }
+
+  #reveal(key) {
+    this.#mustScroll = true;
+    this.source?.reveal?.(key);
+    this.#show(key);
+  }
+
+  #show(key) {
+    this.selected = key;
+    this.#setFolder(this.source?.foldersOf?.(key).at(-1) ?? this.root);
+    this.#leavingKey.abort();
+    this.#leavingKey = new AbortController();
+    fill(this.#detail, describe(key, AbortSignal.any([this.signal, this.#leavingKey.signal])));
+  }
+
+  address(key) {
+    return address("keys", { ...this.parameters, key: keyText(key) });
+  }
+
+  select(key) {
+    history.pushState(null, "", this.address(key));
+    this.#show(key);
+  }
+
+  setOpen(folder, isOpen) {
+    this.source.setOpen(folder, isOpen);
+    this.#setFolder(isOpen ? folder : (this.source.foldersOf(folder).at(-2) ?? this.root));
+    this.#list.reload();
+  }
+
+  more(prefix) {
+    this.source.more(prefix);
+    this.#list.reload();
+  }
+
+  async create(folder) {
+    const key = await createKey(startOfNewKey(folder));
+    if (!key || !mayRead(key) || this.signal.aborted) {
+      return;
+    }
+    if (this.isTree && key.startsWith(this.root)) {
+      history.pushState(null, "", this.address(key));
+      this.#reveal(key);
+      this.#list.reload();
+    } else {
+      go("keys", { prefix: keyText(listablePrefixOf(key) ?? ""), key: keyText(key) });
+    }
+  }
+
+  deleteFolder(folder) {
+    if (!folder) {
+      throw new Error("Open the folder that you want to delete, or type its prefix.");
+    }
+    return deletePrefix(folder);
+  }
+
+  deleteKey(key) {
+    return deleteKey(key);
+  }
 }

@@ -4,7 +4,9 @@
 import { toText } from "./bytes.js";
 
 const MAGIC = "k8s\0";
-const types = await (await fetch("kubernetes.json")).json();
+
+/** Loaded with the first object. */
+let types;
 
 const text = (bytes) => toText(bytes) ?? btoa(bytes);
 const fraction = (nanos) => (nanos ? "." + String(nanos).padStart(9, "0").slice(0, 6) : "");
@@ -30,7 +32,8 @@ const SIMPLIFIED = {
 };
 
 /** Null if the value is not such an object. */
-export function decodeObject(value) {
+export async function decodeObject(value) {
+  types ??= await (await fetch("kubernetes.json")).json();
   try {
     const envelope = Object.fromEntries(fields(value.slice(MAGIC.length)));
     const { 1: apiVersion, 2: kind } = Object.fromEntries(fields(envelope[1]));

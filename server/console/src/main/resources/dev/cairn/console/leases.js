@@ -1,118 +1,124 @@
 // Leases with their time left and their keys.
 
 import { call } from "./api.js";
-import { decode, keyText, parseKey } from "./bytes.js";
-import {
-  bar,
-  button,
-  card,
-  field,
-  filter,
-  guardedChange,
-  h,
-  keyLink,
-  keyList,
-  link,
-  meter,
-  muted,
-  pending,
-  repeated,
-  table,
-} from "./dom.js";
+import { decode, parseKey } from "./bytes.js";
+import { guardedChange } from "./change.js";
+import { bar, card, h, keyLink, keyList, link, meter, muted, table } from "./dom.js";
 import { count, counted, hexId } from "./format.js";
-import { search } from "./search.js";
-import { homePrefix, isRoot, mayWrite, ownPrefixes, prefixField } from "./user.js";
+import { button, filter, keyFields } from "./forms.js";
+import { rights } from "./hints.js";
+import { live } from "./live.js";
+import { contenders, lockOf, place } from "./locks.js";
+import { searchLeased, stoppedBefore } from "./search.js";
+import { isRoot, mayWrite, prefixIn } from "./user.js";
 
 const PAGE_LEASES = 25;
 const KEYS_IN_LIST = 3;
 const KEYS_OF_ONE = 500;
-const SEARCHED_KEYS_MAX = 5000;
-const SEARCH_CALLS_MAX = 50;
-const REFRESH_MILLIS = 2000;
-
-const keysOf = async (ID, signal) => (await call("lease/timetolive", { ID, keys: true }, signal)).keys ?? [];
+const LIST_MILLIS = 5000;
+const TIMES_MILLIS = 2000;
 
 export function show(parameters, signal) {
-  const { id, search: text = "", from = 0 } = parameters;
-  if (id) {
-    return card(
-      `Lease ${hexId(id)}`,
-      pending(() => leaseTable([id], KEYS_OF_ONE, signal)),
-    );
+  if (parameters.id) {
+    return card(`Lease ${hexId(parameters.id)}`, leaseTable([parameters.id], KEYS_OF_ONE, signal));
   }
-  const prefix = parameters.prefix || homePrefix();
+  const prefix = prefixIn(parameters);
+  const text = parseKey(parameters.search ?? "");
+  const from = Number(parameters.from ?? 0);
+  const end = from + PAGE_LEASES;
   const page = (first, label) => link("leases", { ...parameters, from: first }, label);
-  const list = async () => {
-    const { ids, next } = await find(parseKey(prefix), text, signal);
-    const end = Number(from) + PAGE_LEASES;
-    return card(
-      counted(ids.length, "lease"),
-      next &&
-        h(
-          "p",
-          { className: "warning" },
-          `The search has stopped before ${keyText(decode(next))}. Use a longer prefix.`,
-        ),
-      await leaseTable(ids.slice(from, end), KEYS_IN_LIST, signal),
-      bar(from > 0 && page(Math.max(0, from - PAGE_LEASES), "Previous"), end < ids.length && page(end, "Next")),
-    );
+  const load = async () => {
+    const { ids, next } = await find(prefix, text, signal);
+    return { ids: ids.slice(from, end), total: ids.length, next };
   };
-  return [
-    ownPrefixes("leases"),
-    filter(
-      "leases",
-      "Find",
-      prefixField(prefix),
-      field(isRoot() ? "Key or ID contains" : "Key contains", "search", { value: text }),
-    ),
-    pending(list),
-  ];
+  const draw = ({ ids, total, next }, drawing) =>
+    card(
+      counted(total, "lease"),
+      stoppedBefore(next),
+      leaseTable(ids, KEYS_IN_LIST, drawing),
+      bar(from > 0 && page(Math.max(0, from - PAGE_LEASES), "Previous"), end < total && page(end, "Next")),
+    );
+  const fields = keyFields(
+    ["Prefix", "prefix", prefix],
+    [isRoot() ? "Key or ID contains" : "Key contains", "search", text],
+  );
+  return [rights("leases"), filter("leases", "Find", fields), live(signal, LIST_MILLIS, load, draw)];
 }
 
 /** Only root may list all leases. Others find theirs by their keys. */
 async function find(prefix, text, signal) {
   const listsAll = isRoot() && !prefix;
   const { leases = [] } = listsAll ? await call("lease/leases", {}, signal) : {};
-  const request = { prefix: btoa(prefix), text: btoa(parseKey(text)), among: "LEASED" };
-  const { entries = [], next } =
-    text || !listsAll ? await search(request, SEARCHED_KEYS_MAX, SEARCH_CALLS_MAX, signal) : {};
+  const { entries = [], next } = text || !listsAll ? await searchLeased(prefix, text, signal) : {};
   // etcdctl pads IDs with zeros.
   const byId = leases.map(({ ID }) => ID).filter((id) => hexId(id).padStart(16, "0").includes(text.toLowerCase()));
   // The server's order changes with each renewal.
   return { ids: [...new Set([...byId, ...entries.map(({ lease }) => lease)])].sort(), next };
 }
 
-/** The keys are read once, the times again and again. */
-async function leaseTable(ids, keysShown, signal) {
-  const describeKeys = (keys) => [
-    keys.slice(0, keysShown).map((key) => h("div", {}, keyLink(decode(key)))),
-    h(
-      "small",
-      {},
-      keys.length > keysShown ? `and ${count(keys.length - keysShown)} more` : keys.length === 0 && "no keys",
-    ),
-  ];
-  const keys = await Promise.all(ids.map((id) => keysOf(id, signal).then(describeKeys, (error) => error.message)));
-  const row = async (ID, i) => {
-    const { TTL = 0, grantedTTL } = await call("lease/timetolive", { ID }, signal);
-    return [
-      link("leases", { id: ID }, h("span", { className: "data" }, hexId(ID))),
-      keys[i],
-      TTL < 0 ? "ended" : [meter(TTL, grantedTTL, "Share of the time left", "share"), ` ${count(TTL)} s`],
-      TTL >= 0 && `${count(grantedTTL)} s`,
-      TTL >= 0 && mayWrite() && button("Revoke", () => revoke(ID)),
-    ];
+/** A user who may not read all keys of a lease, or of a lock, still sees the rest. */
+const unlessRefused = (response, otherwise) =>
+  response.catch((error) => (error.isRefusal && !error.needsLogin ? otherwise() : Promise.reject(error)));
+
+function leaseTable(ids, keysShown, signal) {
+  const load = () => {
+    const queues = new Map();
+    const placeOf = async (key, ID) => {
+      const name = lockOf(decode(key), ID);
+      if (name && !queues.has(name)) {
+        queues.set(
+          name,
+          unlessRefused(contenders(name, signal), () => ({ kvs: [] })),
+        );
+      }
+      return name ? (await queues.get(name)).kvs.findIndex((each) => each.key === key) : -1;
+    };
+    const lease = async (ID) => {
+      const ask = (keys) => call("lease/timetolive", { ID, keys }, signal);
+      const response = await unlessRefused(ask(true), async () => ({ ...(await ask(false)), keys: null }));
+      const { TTL = 0, grantedTTL, keys = [] } = response;
+      const shown = (keys ?? []).sort().slice(0, keysShown);
+      const places = await Promise.all(shown.map((key) => placeOf(key, ID)));
+      return { ID, TTL, grantedTTL, shown, places, total: keys?.length };
+    };
+    return Promise.all(ids.map(lease));
   };
-  return repeated(REFRESH_MILLIS, signal, async () =>
-    table(["Lease", "Keys", "Time left", "Granted", ""], await Promise.all(ids.map(row)), "No leases."),
-  );
+  const draw = (leases) => table(["Lease", "Keys", "Time left", "Granted", ""], leases.map(row), "No leases.");
+  return live(signal, TIMES_MILLIS, load, draw);
+}
+
+function row({ ID, TTL, grantedTTL, shown, places, total }) {
+  const rest =
+    total === undefined
+      ? "keys that you may not read"
+      : total > shown.length
+        ? `and ${count(total - shown.length)} more`
+        : total === 0 && "no keys";
+  return [
+    link("leases", { id: ID }, h("span", { className: "data" }, hexId(ID))),
+    [
+      shown.map((key, i) => h("div", {}, keyLink(decode(key)), places[i] >= 0 && [" ", place(places[i])])),
+      h("small", {}, rest),
+    ],
+    TTL < 0 ? "ended" : [meter(TTL, grantedTTL, "Share of the time left", "share"), ` ${count(TTL)} s`],
+    TTL >= 0 && `${count(grantedTTL)} s`,
+    TTL >= 0 && mayWrite() && button("Revoke", () => revoke(ID)),
+  ];
 }
 
 async function revoke(ID) {
-  const keys = await keysOf(ID);
+  const { keys = [] } = await call("lease/timetolive", { ID, keys: true });
   const content = [
-    muted(`This deletes ${counted(keys.length, "key")}. Whoever holds a lock with it loses the lock.`),
+    muted(
+      `This deletes ${counted(keys.length, "key")}, and any that get the lease meanwhile. Whoever holds a lock with it loses the lock.`,
+    ),
     keyList(keys),
   ];
-  return guardedChange(`Revoke lease ${hexId(ID)}`, "Revoke", "revoke", content, () => call("lease/revoke", { ID }));
+  return guardedChange(`Revoke lease ${hexId(ID)}`, "Revoke", "revoke", content, (values, job) =>
+    job
+      .write("lease/revoke", { ID })
+      .catch((error) =>
+        error.message.includes("lease not found") ? "The lease has ended already." : Promise.reject(error),
+      ),
+  );
 }

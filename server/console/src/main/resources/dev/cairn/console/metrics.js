@@ -1,8 +1,9 @@
-// Rates, errors and latencies of all members over the last hour.
+// Rates, errors, latencies, memory and size of all members over the last hour.
 
 import { call } from "./api.js";
-import { bar, h, link, muted, repeated } from "./dom.js";
-import { latency, rounded } from "./format.js";
+import { bar, h, link, muted } from "./dom.js";
+import { latency, rounded, size } from "./format.js";
+import { live } from "./live.js";
 import { plot } from "./plot.js";
 import { merge, pointsOf } from "./series.js";
 import { byName, nameOf } from "./status.js";
@@ -20,6 +21,12 @@ const quantiles = (name) =>
     (quantile) => (sample) => (sample[name]?.count ? Number(sample[name][quantile] ?? 0) : null),
   );
 
+/** A member of an earlier release does not send these figures. */
+const footprint = (...readers) => readers.map((read) => (sample) => (sample.footprint ? read(sample.footprint) : null));
+const bytes = (name) => (figures) => Number(figures[name] ?? 0);
+const pausedMicros = ({ collection_millis = 0 }) => 1000 * collection_millis;
+const meanPauseMicros = (figures) => (figures.collections ? pausedMicros(figures) / figures.collections : null);
+
 const PLOTS = [
   ["Writes per second", rate("writes"), rounded],
   ["Write latency, p99 / p50", quantiles("write_latency"), latency],
@@ -27,6 +34,9 @@ const PLOTS = [
   ["Read latency, p99 / p50", quantiles("read_latency"), latency],
   ["Errors per second", rate("errors"), rounded],
   ["Disk sync, p99 / p50", quantiles("sync_latency"), latency],
+  ["Heap, used / committed", footprint(bytes("heap_bytes"), bytes("heap_committed_bytes")), size],
+  ["Collector pauses, sum in 5 s / mean", footprint(pausedMicros, meanPauseMicros), latency],
+  ["Store, in use / total", footprint(bytes("db_bytes_in_use"), bytes("db_bytes")), size],
 ];
 
 /** The samples by member. Those of a member that has died are only here. */
@@ -58,12 +68,15 @@ export function show(parameters, signal) {
     const members = await newSamples(signal);
     const to = Math.max(...members.map(({ samples }) => samples?.at(-1).end_millis ?? 0));
     known = new Map(members.map(({ id, samples = [] }) => [id, merge(known.get(id) ?? [], samples, to - HOUR_MILLIS)]));
-    return plots(members, to - 60_000 * minutes, to, pointer);
+    return { members: members.map(({ id, name }) => ({ id, name })), to };
   };
+  const draw = ({ members, to }) => plots(members, to - 60_000 * minutes, to, pointer);
   return [
     bar(h("div", { className: "segments" }, SPANS_MINUTES.map(choice))),
-    repeated(REFRESH_MILLIS, signal, load),
-    muted("p50 is dashed. Red bands: a member knew no leader. Gaps: no calls, or the member did not run."),
+    live(signal, REFRESH_MILLIS, load, draw),
+    muted(
+      "The second figure of a title is dashed. Red bands: a member knew no leader. Gaps: no calls, or the member did not run.",
+    ),
   ];
 }
 

@@ -1,9 +1,12 @@
 // Shows a section of docs/operate/runbooks.md. The build copies that file here, so it is at hand without the internet.
 
-import { ask, h, heading, table } from "./dom.js";
+import { ask } from "./dialog.js";
+import { h, heading, muted, prose, table } from "./dom.js";
+import { button } from "./forms.js";
 import { section } from "./markdown.js";
 
-export async function showSection(anchor) {
+/** `finding` is the summary of the finding that has led here, if one has. */
+export async function showSection(anchor, finding) {
   const found = section(await (await fetch("runbooks.md")).text(), anchor);
   if (!found) {
     throw new Error(`See docs/operate/runbooks.md#${anchor}.`);
@@ -14,6 +17,8 @@ export async function showSection(anchor) {
     h(
       "div",
       { className: "runbook", tabIndex: -1, autofocus: true },
+      finding && h("p", { className: "callout" }, "In your cluster: ", prose(finding)),
+      muted("The names, addresses and output below are examples. Use those of your cluster."),
       h("details", {}, h("summary", {}, "Before you run the commands"), found.introduction.map(block)),
       found.blocks.map(block),
     ),
@@ -45,11 +50,7 @@ const inline = (text) =>
   text.split(/(`[^`]*`|\*\*[^*]*\*\*|\[[^\]]*\]\([^)]*\))/).map((part) => {
     const [, label, target] = part.match(/^\[(.*)\]\((.*)\)$/) ?? [];
     if (target?.startsWith("#")) {
-      return h(
-        "button",
-        { type: "button", className: "link", onclick: () => showSection(target.slice(1)) },
-        inline(label),
-      );
+      return button(inline(label), () => showSection(target.slice(1)), { className: "link" });
     }
     if (target) {
       const path = new URL(target, "file:///docs/operate/").href.replace("file:///", "");

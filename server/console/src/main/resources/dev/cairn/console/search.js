@@ -1,6 +1,11 @@
 // Searches that take the server many calls, each of a fifth of a second at most.
 
 import { call } from "./api.js";
+import { decode } from "./bytes.js";
+import { h, keyName } from "./dom.js";
+
+const LEASED_KEYS_MAX = 5000;
+const LEASED_CALLS_MAX = 50;
 
 /**
  * Continues until it has `entriesMin` entries, or has made `callsMax` calls. Returns the entries, the number of keys
@@ -17,3 +22,10 @@ export async function search(request, entriesMin, callsMax, signal) {
   } while (found.next && found.entries.length < entriesMin && ++calls < callsMax);
   return found;
 }
+
+export const searchLeased = (prefix, text, signal) =>
+  search({ prefix: btoa(prefix), text: btoa(text), among: "LEASED" }, LEASED_KEYS_MAX, LEASED_CALLS_MAX, signal);
+
+export const stoppedBefore = (next) =>
+  next &&
+  h("p", { className: "warning" }, "The search has stopped before ", keyName(decode(next)), ". Use a longer prefix.");

@@ -65,10 +65,11 @@ export function followStatus() {
 function draw() {
   const isSilent = Date.now() - askedAt > SILENCE_MILLIS;
   const [level, label, ...text] = isSilent ? silence() : verdict();
-  document.body.className = isSilent ? "stale" : "";
+  document.body.className = isSilent ? "silent" : "";
   document.querySelector("header").className = level;
   update("state", badge(level, label), h("span", {}, text));
   update("facts", isSilent ? otherConsoles() : diagnosis && facts());
+  update("caveat", !isSilent && caveat());
   const loadedAt = Array.from(document.querySelectorAll("main [data-loaded]"), (place) => place.dataset.loaded);
   update("age", loadedAt.length > 0 && `As of ${duration(Date.now() - Math.min(...loadedAt))} ago`);
 }
@@ -87,6 +88,20 @@ const silence = () => [
   "No answer",
   `This member has not answered for ${duration(Date.now() - answeredAt)}. What you see is out of date.`,
 ];
+
+/** The views read this member's own store, so that they work without a quorum. */
+function caveat() {
+  const { state } = diagnosis?.members?.find(({ id }) => id === diagnosis.member) ?? {};
+  const reason = {
+    NO_LEADER: "has no leader",
+    BEHIND: "is behind the others",
+    STUCK: "is stuck",
+    REPAIRING: "is under repair",
+  }[state];
+  return (
+    reason && h("p", { className: "callout" }, `This member ${reason}, so the keys that it shows may be out of date.`)
+  );
+}
 
 function otherConsoles() {
   const others = (diagnosis?.members ?? []).filter(({ id }) => id !== diagnosis.member);

@@ -1,24 +1,15 @@
 // Export and import, in the JSON of "etcdctl get -w json".
 
 import { call } from "./api.js";
-import { batches, readAll, writeAll } from "./batches.js";
-import { decode, prefixRange } from "./bytes.js";
-import {
-  ask,
-  change,
-  checkbox,
-  download,
-  field,
-  h,
-  heading,
-  keyList,
-  keyName,
-  muted,
-  notify,
-  warnings,
-} from "./dom.js";
+import { batches, BulkWrite, readAll } from "./batches.js";
+import { decode, keyText, prefixRange } from "./bytes.js";
+import { change } from "./change.js";
+import { ask } from "./dialog.js";
+import { download, h, heading, keyList, keyName, muted } from "./dom.js";
 import { count, counted, size } from "./format.js";
+import { checkbox, field, warnings } from "./forms.js";
 import { parseImport } from "./import-file.js";
+import { mayRead, mayWrite } from "./user.js";
 import { comparison } from "./value.js";
 
 /** The browser holds the whole file. */
@@ -26,31 +17,45 @@ const FILE_BYTES_MAX = 250e6;
 const PAGE_KEYS = 200;
 const DIFFERENCES_SHOWN = 20;
 
-/** All pages are read at one revision. */
-export async function exportKeys(prefix) {
-  const request = { ...prefixRange(prefix), limit: PAGE_KEYS, serializable: true };
-  const lines = [];
-  let bytes = 0;
-  for (let more = true; more;) {
-    const page = await call("kv/range", request);
-    // An empty value is written too, which tells the file from the output of --keys-only.
-    for (const { key, value = "", lease } of page.kvs ?? []) {
-      lines.push(JSON.stringify({ key, value, lease }));
-      bytes += lines.at(-1).length + 2;
-      request.key = btoa(decode(key) + "\0");
+const keysOf = (pairs) => keyList(pairs.map(({ key }) => key));
+
+/** All pages are read at one revision. It writes nothing, but has the progress and the Cancel of a change. */
+export function exportKeys(prefix) {
+  const content = h(
+    "p",
+    {},
+    prefix ? ["All keys that begin with ", keyName(prefix)] : "All keys",
+    ", with their values.",
+  );
+  return change("Export", "Export", content, async (values, job) => {
+    const request = { ...prefixRange(prefix), limit: PAGE_KEYS };
+    const lines = [];
+    let bytes = 0;
+    for (let more = true; more;) {
+      const page = await call("kv/range", request, job.signal);
+      job.progress(lines.length, lines.length + Number(page.count ?? 0));
+      // An empty value is written too, which tells the file from the output of --keys-only.
+      for (const { key, value = "", lease } of page.kvs ?? []) {
+        lines.push(JSON.stringify({ key, value, lease }));
+        bytes += lines.at(-1).length + 2;
+        request.key = btoa(decode(key) + "\0");
+      }
+      if (bytes > FILE_BYTES_MAX) {
+        throw new Error(
+          `An export has at most ${size(FILE_BYTES_MAX)}. Use a longer prefix, or etcdctl snapshot save.`,
+        );
+      }
+      if (lines.length === 0) {
+        throw new Error("No key has this prefix.");
+      }
+      request.revision ??= page.header.revision;
+      request.serializable = true;
+      more = page.more;
     }
-    if (bytes > FILE_BYTES_MAX) {
-      throw new Error(`An export has at most ${size(FILE_BYTES_MAX)}. Use a longer prefix, or etcdctl snapshot save.`);
-    }
-    if (lines.length === 0) {
-      throw new Error("No key has this prefix.");
-    }
-    request.revision ??= page.header.revision;
-    more = page.more;
-    notify(`${more ? "Read" : "Exported"} ${counted(lines.length, "key")}.`);
-  }
-  const start = `{"header":{"revision":${request.revision}},"count":${lines.length},"kvs":[\n`;
-  download(`keys-${request.revision}.json`, [start, lines.join(",\n"), "\n]}\n"]);
+    const start = `{"header":{"revision":${request.revision}},"count":${lines.length},"kvs":[\n`;
+    download(`keys-${request.revision}.json`, [start, lines.join(",\n"), "\n]}\n"]);
+    return `Exported ${counted(lines.length, "key")}.`;
+  });
 }
 
 export function importKeys() {
@@ -58,35 +63,43 @@ export function importKeys() {
     muted("A file from Export, or from etcdctl get -w json. You see what would change before anything is written."),
     field("File", "file", { type: "file", required: true }),
   ];
-  return ask("Import", "Review", content, async ({ file }) => {
+  return ask("Import", "Review", content, async ({ file }, signal) => {
     if (file.size > FILE_BYTES_MAX) {
       throw new Error(`An import has at most ${size(FILE_BYTES_MAX)}.`);
     }
     const parsed = parseImport(file.name, new Uint8Array(await file.arrayBuffer()));
-    return review(file.name, parsed, await plan(parsed));
+    const forbidden = parsed.pairs.map(({ key }) => decode(key)).find((key) => !mayRead(key) || !mayWrite(key));
+    if (forbidden) {
+      throw new Error(
+        `An import needs the rights to read and write all its keys. You lack one for ${keyText(forbidden)}.`,
+      );
+    }
+    await review(file.name, parsed, await plan(parsed.pairs, signal));
   });
 }
 
-/** Compares the file with the store. Only the first changed pairs keep the value that they would replace. */
-async function plan({ pairs, keysOnly }) {
+/** Compares the file with the store. Only the first different pairs keep the value that they would replace. */
+async function plan(pairs, signal) {
   const added = [];
-  const changed = [];
+  const different = [];
   for (const batch of batches(pairs)) {
-    const stored = await readAll(batch.map(({ key }) => ({ key, keys_only: keysOnly })));
+    const stored = await readAll(
+      batch.map(({ key }) => ({ key })),
+      signal,
+    );
     batch.forEach((pair, i) => {
       const { mod_revision: seen, lease, value = "" } = stored[i] ?? {};
       if (!seen) {
         added.push(pair);
-      } else if (!keysOnly && value !== pair.value) {
-        changed.push({ ...pair, seen, lease, before: changed.length < DIFFERENCES_SHOWN ? value : undefined });
+      } else if (value !== pair.value) {
+        different.push({ ...pair, seen, lease, before: different.length < DIFFERENCES_SHOWN ? value : undefined });
       }
     });
   }
-  return { added, changed };
+  return { added, different };
 }
 
-async function review(name, parsed, { added, changed }) {
-  const kept = parsed.pairs.length - added.length - changed.length;
+async function differences(different, keysOnly) {
   const describe = async ({ key, before, value }, i) =>
     h(
       "details",
@@ -94,21 +107,43 @@ async function review(name, parsed, { added, changed }) {
       h("summary", {}, keyName(decode(key))),
       await comparison(decode(key), decode(before), decode(value)),
     );
-  const content = [
-    h("p", {}, `${count(added.length)} new, ${count(changed.length)} different, ${count(kept)} unchanged.`),
-    added.length > 0 && [heading("New"), keyList(added.map(({ key }) => key))],
-    changed.length > 0 && [
-      heading("Different"),
-      await Promise.all(changed.slice(0, DIFFERENCES_SHOWN).map(describe)),
-      changed.length > DIFFERENCES_SHOWN && muted(`and ${count(changed.length - DIFFERENCES_SHOWN)} more`),
-      checkbox(`Replace the ${counted(changed.length, "value")} that exist`, "replace"),
+  if (keysOnly) {
+    return [keysOf(different), muted('These are left alone. To empty one, give it "value": "" in the file.')];
+  }
+  const leased = different.filter(({ lease }) => lease);
+  return [
+    await Promise.all(different.slice(0, DIFFERENCES_SHOWN).map(describe)),
+    different.length > DIFFERENCES_SHOWN && muted(`and ${count(different.length - DIFFERENCES_SHOWN)} more`),
+    leased.length > 0 && [
+      h(
+        "p",
+        { className: "warning" },
+        `${counted(leased.length, "key")} with a lease. A replaced key keeps its lease, and is deleted when that ends:`,
+      ),
+      keysOf(leased),
     ],
+    checkbox(`Replace ${counted(different.length, "value")}`, "replace"),
+  ];
+}
+
+async function review(name, parsed, { added, different }) {
+  const same = parsed.pairs.length - added.length - different.length;
+  const content = [
+    h("p", {}, `${count(added.length)} new, ${count(different.length)} different, ${count(same)} unchanged.`),
+    added.length > 0 && [heading("New"), keysOf(added)],
+    different.length > 0 && [heading("Different"), await differences(different, parsed.keysOnly)],
     warnings(parsed.warnings, "Import it anyway"),
   ];
-  return change(`Import ${name}`, "Import", content, async ({ replace }) => {
-    const chosen = replace ? added.concat(changed) : added;
-    const written = await writeAll(batches(chosen));
-    const raced = written < chosen.length ? ` and ${count(chosen.length - written)} that changed after the review` : "";
-    return `Imported ${counted(written, "key")}, skipped ${count(parsed.pairs.length - chosen.length)} that exist${raced}.`;
+  let bulk;
+  return change(`Import ${name}`, "Import", content, async ({ replace }, job) => {
+    bulk ??= new BulkWrite(replace ? added.concat(different) : added);
+    await bulk.run(job);
+    const { written, changed } = bulk;
+    const skipped = `skipped ${count(parsed.pairs.length - written - changed.length)} that exist`;
+    const raced = changed.length > 0 ? ` and ${count(changed.length)} that changed after the review:` : ".";
+    return {
+      text: `Imported ${counted(written, "key")}, ${skipped}${raced}`,
+      details: changed.length > 0 && keyList(changed),
+    };
   });
 }

@@ -2,24 +2,15 @@
 
 import { call } from "./api.js";
 import { decode, keyText, parseKey } from "./bytes.js";
-import {
-  badge,
-  button,
-  card,
-  change,
-  choice,
-  field,
-  filter,
-  h,
-  keyName,
-  link,
-  meter,
-  muted,
-  pending,
-  table,
-} from "./dom.js";
+import { change } from "./change.js";
+import { badge, card, h, keyName, link, meter, muted, table } from "./dom.js";
 import { count, size } from "./format.js";
-import { homePrefix, mayAdminister, ownPrefixes, prefixField } from "./user.js";
+import { button, choice, field, filter, keyFields } from "./forms.js";
+import { rights } from "./hints.js";
+import { live, ONCE } from "./live.js";
+import { mayAdminister, prefixIn } from "./user.js";
+
+const QUOTAS_MILLIS = 3000;
 
 const LIMITS = {
   max_keys: "Refuse more keys than",
@@ -31,39 +22,35 @@ const LIMITS = {
 
 export function show(parameters, signal) {
   const { separator = "/", depth = 1, order = "bytes" } = parameters;
-  const prefix = parameters.prefix || homePrefix();
+  const prefix = prefixIn(parameters);
+  const request = { prefix: btoa(prefix), separator: btoa(parseKey(separator)), depth, order: order.toUpperCase() };
+  const draw = (response) => usage(response, { separator, depth, order });
   return [
-    ownPrefixes("usage"),
+    rights("usage"),
     filter(
       "usage",
       "Count",
-      prefixField(prefix),
-      field("Separator", "separator", { value: separator, size: 2, required: true }),
+      keyFields(
+        ["Prefix", "prefix", prefix],
+        ["Separator", "separator", parseKey(separator), { size: 2, required: true }],
+      ),
       field("Depth", "depth", { type: "number", min: 1, value: depth, required: true }),
       choice("Order", "order", ["bytes", "keys", "writes", "reads"], order),
     ),
     card(
       "Space and load",
-      pending(() => usage({ prefix, separator, depth, order }, signal)),
+      live(signal, ONCE, () => call("cairn/usage", request, signal), draw),
     ),
     card(
-      ["Quotas", mayAdminister() && button("New quota", () => set({ prefix: btoa(parseKey(prefix)) }))],
-      pending(quotaTable),
+      ["Quotas", mayAdminister() && button("New quota", () => create(prefix))],
+      live(signal, QUOTAS_MILLIS, () => call("cairn/quota/list", {}, signal), quotaTable),
     ),
   ];
 }
 
-async function usage(parameters, signal) {
-  const { prefix, separator, depth, order } = parameters;
-  const request = {
-    prefix: btoa(parseKey(prefix)),
-    separator: btoa(parseKey(separator)),
-    depth,
-    order: order.toUpperCase(),
-  };
-  const { groups = [], total, revision, window_millis, incomplete } = await call("cairn/usage", request, signal);
+function usage({ groups = [], total = {}, revision, window_millis, incomplete }, parameters) {
   const space = (group) => Number(group.bytes ?? 0) + Number(group.history_bytes ?? 0);
-  const rate = (operations = 0) => count((1000 * operations) / window_millis);
+  const rate = (operations = 0) => (window_millis ? count((1000 * operations) / window_millis) : "–");
   const figures = (group) => [
     count(group.keys),
     size(group.bytes),
@@ -91,8 +78,7 @@ async function usage(parameters, signal) {
   ];
 }
 
-async function quotaTable() {
-  const { quotas = [] } = await call("cairn/quota/list");
+function quotaTable({ quotas = [] }) {
   const cell = (format, used = 0, max, soft) => [
     h(
       "div",
@@ -104,32 +90,51 @@ async function quotaTable() {
     soft && h("small", {}, ` warns above ${format(soft)}`),
   ];
   const row = ({ quota, keys, bytes, history_bytes }) => [
-    quota.prefix ? keyName(decode(quota.prefix)) : "(all keys)",
+    prefixOf(quota),
     cell(count, keys, quota.max_keys, quota.soft_keys),
     cell(size, bytes, quota.max_bytes, quota.soft_bytes),
     quota.max_history_bytes ? cell(size, history_bytes, quota.max_history_bytes) : badge("warning", "no limit"),
-    mayAdminister() && [button("Change", () => set(quota)), button("Remove", () => remove(quota))],
+    mayAdminister() && [button("Change", () => edit(quota)), button("Remove", () => remove(quota))],
   ];
   return table(["Prefix", "Keys", "Bytes", "History", ""], quotas.map(row), "No quotas.");
 }
 
-function set(quota) {
-  const fields = Object.entries(LIMITS).map(([name, label]) =>
+const prefixOf = ({ prefix }) => (prefix ? keyName(decode(prefix)) : "(all keys)");
+
+const limitFields = (quota) =>
+  Object.entries(LIMITS).map(([name, label]) =>
     field(label, name, { type: "number", min: 1, value: quota[name] ?? "" }),
   );
+
+function set(job, prefix, limits) {
+  const given = Object.entries(limits).filter(([, value]) => value);
+  if (given.length === 0) {
+    throw new Error("A quota needs at least one limit.");
+  }
+  return job.write("cairn/quota/set", { prefix, ...Object.fromEntries(given) });
+}
+
+async function create(start) {
+  const { quotas = [] } = await call("cairn/quota/list");
   return change(
-    "Set quota",
+    "New quota",
     "Save",
-    [field("Prefix", "prefix", { value: keyText(decode(quota.prefix)) }), fields],
-    ({ prefix, ...limits }) => {
-      const given = Object.entries(limits).filter(([, value]) => value);
-      if (given.length === 0) {
-        throw new Error("A quota needs at least one limit.");
+    [keyFields(["Prefix", "prefix", start]), limitFields({})],
+    ({ prefix, ...limits }, job) => {
+      if (quotas.some(({ quota }) => decode(quota.prefix) === prefix)) {
+        throw new Error("This prefix has a quota. Change that one.");
       }
-      return call("cairn/quota/set", { prefix: btoa(parseKey(prefix)), ...Object.fromEntries(given) });
+      return set(job, btoa(prefix), limits);
     },
   );
 }
 
-const remove = ({ prefix }) =>
-  change("Remove quota", "Remove", keyName(decode(prefix)), () => call("cairn/quota/set", { prefix }));
+const edit = (quota) =>
+  change("Change quota", "Save", [prefixOf(quota), limitFields(quota)], (limits, job) =>
+    set(job, quota.prefix, limits),
+  );
+
+const remove = (quota) =>
+  change("Remove quota", "Remove", prefixOf(quota), (values, job) =>
+    job.write("cairn/quota/set", { prefix: quota.prefix }),
+  );

@@ -1,52 +1,45 @@
 // What the user may do, so that the page offers nothing else. The server decides.
 
-import { decode, keyText, prefixOf } from "./bytes.js";
-import { bar, field, keyLink, keyName, link } from "./dom.js";
+import { decode, parseKey, prefixOf } from "./bytes.js";
 import { writable } from "./settings.js";
 
-/** The response of cairn/identity; null before a login. */
-let identity = null;
+/** The last response of cairn/identity. It outlasts the login, for the dialogs that are still open. */
+let identity = {};
 
 export function setIdentity(response) {
   identity = response;
 }
 
-const granted = (type) => (identity?.permissions ?? []).filter(({ permType = "READ" }) => permType.includes(type));
-const readablePrefixes = () => [...new Set(granted("READ").map(prefixOf))].filter((each) => each !== null).sort();
+/** `type` is READ or WRITE. */
+export const granted = (type) =>
+  (identity.permissions ?? []).filter(({ permType = "READ" }) => permType.includes(type));
 
-export const userName = () => identity?.user;
-export const isUser = () => identity !== null;
-export const isRoot = () => !!identity?.root;
-export const readsKeys = () => isRoot() || granted("READ").length > 0;
-export const readsPrefixes = () => isRoot() || readablePrefixes().length > 0;
-export const mayAdminister = () => writable && isRoot();
+const prefixes = (type) => [...new Set(granted(type).map(prefixOf))].filter((each) => each !== null).sort();
 
-/** Without a key, whether any may be written. */
-export function mayWrite(key) {
+function may(type, key) {
   const covers = (permission) => {
     const [start, end] = [decode(permission.key), decode(permission.range_end)];
     return key === undefined || (end ? key >= start && (end === "\0" || key < end) : key === start);
   };
-  return writable && (isRoot() || granted("WRITE").some(covers));
+  return isRoot() || granted(type).some(covers);
 }
 
-/** The prefix of a view whose address names none, as text. */
-export const homePrefix = () => keyText(readablePrefixes()[0] ?? "");
+export const userName = () => identity.user;
+export const isRoot = () => !!identity.root;
+export const usesKeys = () => may("READ") || may("WRITE");
+export const readsPrefixes = () => isRoot() || prefixes("READ").length > 0;
+export const mayAdminister = () => writable && isRoot();
+export const mayRead = (key) => may("READ", key);
 
-export const prefixField = (prefix) => field("Prefix", "prefix", { value: prefix, placeholder: homePrefix() });
+/** Without a key, whether any may be written. */
+export const mayWrite = (key) => writable && may("WRITE", key);
 
-/** Links to what a user without the role root may read. */
-export function ownPrefixes(view) {
-  const prefixes = readablePrefixes().map((prefix) =>
-    link(view, { prefix: keyText(prefix) }, prefix ? keyName(prefix) : "all keys"),
-  );
-  const others = view === "keys" ? granted("READ").filter((permission) => prefixOf(permission) === null) : [];
-  return (
-    !isRoot() &&
-    bar(
-      "You may read",
-      prefixes,
-      others.map(({ key }) => keyLink(decode(key))),
-    )
-  );
-}
+/** The prefix that the parameters of a view name, or else the first that the user may read. */
+export const prefixIn = ({ prefix = "" }) => parseKey(prefix) || (isRoot() ? "" : (prefixes("READ")[0] ?? ""));
+
+/** The shortest prefix of a key that the user may list; undefined if there is none. */
+export const listablePrefixOf = (key) => (isRoot() ? "" : prefixes("READ").find((each) => key.startsWith(each)));
+
+/** How the name of a new key begins: with the folder if the user may write there. */
+export const startOfNewKey = (folder) =>
+  mayWrite(folder) ? folder : (prefixes("WRITE")[0] ?? decode(granted("WRITE")[0]?.key));

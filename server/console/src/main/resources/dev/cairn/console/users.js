@@ -1,24 +1,12 @@
-// Users and roles. Each is read when it is opened, because etcd sends these reads through its log.
+// Users and roles. They are read only on request, because etcd sends these reads through its log.
 
 import { call } from "./api.js";
-import { decode, parseKey, prefixOf, prefixRange } from "./bytes.js";
-import {
-  bar,
-  button,
-  card,
-  change,
-  checkbox,
-  choice,
-  data,
-  field,
-  guardedChange,
-  h,
-  keyName,
-  link,
-  muted,
-  pending,
-  table,
-} from "./dom.js";
+import { prefixRange } from "./bytes.js";
+import { change, guardedChange } from "./change.js";
+import { bar, card, data, h, link, muted, table } from "./dom.js";
+import { button, checkbox, choice, field, keyFields } from "./forms.js";
+import { keysOf, readOnly } from "./hints.js";
+import { live, ONCE } from "./live.js";
 import { writable } from "./settings.js";
 import { userName } from "./user.js";
 
@@ -28,17 +16,38 @@ const passwordField = () =>
 
 /** A button for a dialog that makes one call, with the fixed fields and those of the dialog. */
 const action = (title, content, path, fixed) =>
-  writable && button(title, () => change(title, "Save", content(), (values) => call(path, { ...fixed, ...values })));
+  writable &&
+  button(title, () => change(title, "Save", content(), (values, job) => job.write(path, { ...fixed, ...values })));
 const deletion = (title, name, path, request) =>
-  writable && button(title, () => guardedChange(title, "Delete", name, [], () => call(path, request)));
+  writable && button(title, () => guardedChange(title, "Delete", name, [], (values, job) => job.write(path, request)));
 
-export async function show({ user, role }) {
-  const [{ users = [] }, { roles = [] }] = await Promise.all([call("auth/user/list"), call("auth/role/list")]);
+export function show(parameters, signal) {
+  const read = async (path, request, list) => (await call(`auth/${path}`, request, signal))[list] ?? [];
+  const load = async () => {
+    const { user, role } = parameters;
+    const [users, roles] = await Promise.all([read("user/list", {}, "users"), read("role/list", {}, "roles")]);
+    return {
+      users,
+      roles,
+      ofUser: users.includes(user) && (await read("user/get", { name: user }, "roles")),
+      ofRole: roles.includes(role) && (await read("role/get", { role }, "perm")),
+    };
+  };
+  return [live(signal, ONCE, load, (found) => describe(found, parameters)), readOnly("change users and roles")];
+}
+
+function describe({ users, roles, ofUser, ofRole }, { user, role }) {
   const list = (kind, names) =>
     h(
       "ul",
       { className: "tree" },
-      names.map((name) => h("li", {}, link("users", { [kind]: name }, data(name)))),
+      names.map((name) =>
+        h(
+          "li",
+          { className: "row" },
+          Object.assign(link("users", { [kind]: name }, data(name)), { className: "node" }),
+        ),
+      ),
     );
   return [
     !userName() && muted("Authentication is off. etcdctl auth enable turns it on."),
@@ -51,14 +60,13 @@ export async function show({ user, role }) {
         card(["Users", action("New user", () => [nameField(), passwordField()], "auth/user/add")], list("user", users)),
         card(["Roles", action("New role", nameField, "auth/role/add")], list("role", roles)),
       ),
-      users.includes(user) && pending(() => describeUser(user, roles)),
-      roles.includes(role) && pending(() => describeRole(role)),
+      ofUser && describeUser(user, ofUser, roles),
+      ofRole && describeRole(role, ofRole),
     ),
   ];
 }
 
-async function describeUser(name, allRoles) {
-  const { roles = [] } = await call("auth/user/get", { name });
+function describeUser(name, roles, allRoles) {
   const row = (role) => [
     link("users", { role }, data(role)),
     action("Revoke role", () => data(role), "auth/user/revoke", { name, role }),
@@ -76,8 +84,7 @@ async function describeUser(name, allRoles) {
   );
 }
 
-async function describeRole(role) {
-  const { perm = [] } = await call("auth/role/get", { role });
+function describeRole(role, perm) {
   const row = ({ permType = "READ", ...range }) => [
     permType,
     keysOf(range),
@@ -93,24 +100,16 @@ async function describeRole(role) {
   );
 }
 
-function keysOf(range) {
-  const prefix = prefixOf(range);
-  if (prefix === null) {
-    return [keyName(decode(range.key)), range.range_end && [" to ", keyName(decode(range.range_end))]];
-  }
-  return prefix ? ["prefix ", keyName(prefix)] : "all keys";
-}
-
 function grant(name) {
   const fields = [
     choice("Permission", "permType", ["READ", "WRITE", "READWRITE"]),
-    field("Key", "key"),
+    keyFields(["Key", "key", ""]),
     checkbox("All keys with this prefix", "prefix", true),
   ];
-  return change("Grant permission", "Save", fields, ({ permType, key, prefix }) =>
-    call("auth/role/grant", {
+  return change("Grant permission", "Save", fields, ({ permType, key, prefix }, job) =>
+    job.write("auth/role/grant", {
       name,
-      perm: { permType, ...(prefix ? prefixRange(parseKey(key)) : { key: btoa(parseKey(key)) }) },
+      perm: { permType, ...(prefix ? prefixRange(key) : { key: btoa(key) }) },
     }),
   );
 }

@@ -47,6 +47,7 @@ record ClientPortHandlers(ServerResources resources, MemberCore core, MemberHeal
         }
         if (config.console() != ConsoleMode.OFF) {
             pages.under(ConsoleHandler.PREFIX, new ConsoleHandler(config, gateway(services, calls, true)));
+            pages.any("/", ConsoleHandler::root);
         }
         // Only the metrics URLs respond while a member that has just started waits for a quorum.
         Router metricsPages = pages(Router.plain());

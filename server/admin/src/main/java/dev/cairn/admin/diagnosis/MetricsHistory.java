@@ -1,11 +1,14 @@
 package dev.cairn.admin.diagnosis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.proto.cairnpb.Footprint;
 import dev.cairn.proto.cairnpb.Latency;
 import dev.cairn.proto.cairnpb.Sample;
 import dev.cairn.proto.cairnpb.TimelineRequest;
 import dev.cairn.telemetry.metrics.Distribution;
 import dev.cairn.telemetry.metrics.Metrics;
+import java.lang.management.GarbageCollectorMXBean;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -13,12 +16,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The rates, latencies and errors of the last hour. One thread observes; any thread reads. Samples end at multiples of
+ * The rates, latencies, errors and sizes of the last hour. One thread observes; any thread reads. Samples end at multiples of
  * {@link #INTERVAL} on the wall clock, so that those of all members line up.
  */
 public final class MetricsHistory {
     private static final Duration INTERVAL = Duration.ofSeconds(5);
     private static final long SAMPLES_MAX = Duration.ofHours(1).dividedBy(INTERVAL);
+
+    /** ZGC and Shenandoah also report their cycles, during which the process runs. */
+    private final List<GarbageCollectorMXBean> pauses = ManagementFactory.getGarbageCollectorMXBeans().stream()
+            .filter(collector -> !collector.getName().endsWith("Cycles"))
+            .toList();
 
     private final Metrics metrics;
     private final ClientTable clients;
@@ -35,6 +43,8 @@ public final class MetricsHistory {
             long nanos,
             long changes,
             long errors,
+            long collections,
+            long collectionMillis,
             Distribution writes,
             Distribution reads,
             Distribution syncs) {}
@@ -51,6 +61,12 @@ public final class MetricsHistory {
                 nowNanos,
                 metrics.mvcc.putTotal.value() + metrics.mvcc.deleteTotal.value(),
                 clients.errors.sum(),
+                pauses.stream()
+                        .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+                        .sum(),
+                pauses.stream()
+                        .mapToLong(GarbageCollectorMXBean::getCollectionTime)
+                        .sum(),
                 clients.writeSeconds.distribution(),
                 clients.readSeconds.distribution(),
                 metrics.disk.walFsyncDurationSeconds.distribution());
@@ -79,6 +95,7 @@ public final class MetricsHistory {
                 .setSyncLatency(latency(syncs))
                 .setErrors(now.errors() - last.errors())
                 .setLeaderless(leaderless)
+                .setFootprint(footprint(now))
                 .build();
         last = now;
         leaderless = false;
@@ -88,6 +105,19 @@ public final class MetricsHistory {
             }
             samples.addLast(sample);
         }
+    }
+
+    private Footprint footprint(Totals now) {
+        Runtime runtime = Runtime.getRuntime();
+        long committed = runtime.totalMemory();
+        return Footprint.newBuilder()
+                .setHeapBytes(committed - runtime.freeMemory())
+                .setHeapCommittedBytes(committed)
+                .setCollections(now.collections() - last.collections())
+                .setCollectionMillis(now.collectionMillis() - last.collectionMillis())
+                .setDbBytes((long) metrics.mvcc.dbTotalSizeInBytes.value())
+                .setDbBytesInUse((long) metrics.mvcc.dbTotalSizeInUseInBytes.value())
+                .build();
     }
 
     static Latency latency(Distribution seconds) {

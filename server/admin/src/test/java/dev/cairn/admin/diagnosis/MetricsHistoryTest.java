@@ -2,6 +2,7 @@ package dev.cairn.admin.diagnosis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.proto.cairnpb.Footprint;
 import dev.cairn.proto.cairnpb.Sample;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.util.List;
@@ -9,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class MetricsHistoryTest {
     private final ClientTable clients = new ClientTable(0);
-    private final MetricsHistory timeline = new MetricsHistory(new Metrics(), clients, 1000, 1_000_000_000);
+    private final Metrics metrics = new Metrics();
+    private final MetricsHistory timeline = new MetricsHistory(metrics, clients, 1000, 1_000_000_000);
 
     private void observe(boolean hasLeader, long millis) {
         timeline.observe(hasLeader, millis, millis * 1_000_000);
@@ -35,6 +37,18 @@ class MetricsHistoryTest {
         assertThat(samples.get(0).getWriteLatency().getP50Micros()).isBetween(128L, 256L);
         assertThat(samples.get(0).getWriteLatency().getP99Micros()).isBetween(65_536L, 131_072L);
         assertThat(samples.get(1).getWriteLatency().getCount()).isZero();
+    }
+
+    @Test
+    void shouldMeasureTheHeapItsCollectionsAndTheStore() {
+        metrics.mvcc.dbTotalSizeInUseInBytes.set(4096);
+        System.gc();
+        observe(true, 5000);
+
+        Footprint footprint = timeline.samples().get(0).getFootprint();
+        assertThat(footprint.getHeapBytes()).isBetween(1L, footprint.getHeapCommittedBytes());
+        assertThat(footprint.getCollections()).isPositive();
+        assertThat(footprint.getDbBytesInUse()).isEqualTo(4096);
     }
 
     @Test

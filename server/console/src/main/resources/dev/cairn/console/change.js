@@ -1,0 +1,131 @@
+// Runs every change: its review, its progress, a Cancel that stops it, and its outcome. The outcome is "done" only after
+// an answer that says so, and "not done" only if no write of the dialog has gone without an answer.
+
+import { call } from "./api.js";
+import { ask, Dialog } from "./dialog.js";
+import { data, h, meter, muted, notify, prose } from "./dom.js";
+import { count } from "./format.js";
+import { field } from "./forms.js";
+import { reloadAll } from "./live.js";
+
+export const NOT_DONE = "Not done";
+export const PARTLY_DONE = "Partly done";
+export const UNKNOWN = "Outcome unknown";
+
+/** A write cannot be called back, so Cancel waits this long for its answer. */
+const GRACE_MILLIS = 3000;
+
+/** One attempt at a change. It is the only code that sends writes. */
+class Job {
+  hasSent = false;
+  isInDoubt = false;
+
+  #stopping = new AbortController();
+  #givingUp = new AbortController();
+  #dialog;
+
+  constructor(dialog) {
+    this.#dialog = dialog;
+  }
+
+  /** Aborts when the user cancels. */
+  get signal() {
+    return this.#stopping.signal;
+  }
+
+  abort() {
+    this.#stopping.abort(new Error("You have cancelled."));
+    setTimeout(() => this.#givingUp.abort(new Error("You have cancelled before the answer came.")), GRACE_MILLIS);
+  }
+
+  /** As call(). An error has `isInDoubt` if the write may have taken effect, or still may. */
+  async write(path, request) {
+    this.signal.throwIfAborted();
+    this.hasSent = true;
+    try {
+      return await call(path, request, this.#givingUp.signal);
+    } catch (error) {
+      this.isInDoubt ||= !error.isRefusal;
+      throw Object.assign(error, { isInDoubt: !error.isRefusal });
+    }
+  }
+
+  /** A later attempt continues this one, so the user's choices are locked. */
+  progress(done, total) {
+    this.#dialog.lock();
+    this.#dialog.report(muted(meter(done, total, "Progress", "share"), ` ${count(done)} of ${count(total)}`));
+  }
+}
+
+/**
+ * Shows the review, and calls `run(values, job)` each time the user confirms it, until that succeeds. `run` may return a
+ * text, or {text, details} for a result that should stay on the screen. Its errors may have an `outcome` and `details`.
+ * Resolves to whether the change was done.
+ */
+export async function change(title, verb, content, run) {
+  const jobs = [];
+  let result;
+  let failure;
+  const dialog = new Dialog(title, verb, content, async (values) => {
+    jobs.push((dialog.running = new Job(dialog)));
+    dialog.report(muted("Waiting for the member…"));
+    try {
+      result = await run(values, dialog.running);
+      dialog.close(true);
+    } catch (error) {
+      if (error.needsLogin) {
+        throw error;
+      }
+      failure = describe(error, jobs, verb);
+      const text = h(
+        "p",
+        { className: "error", role: "alert" },
+        h("b", {}, failure.outcome, ". "),
+        prose(failure.text),
+      );
+      dialog.report(text, error.details);
+    } finally {
+      dialog.running = null;
+    }
+  });
+  const isDone = await dialog.closed;
+  if (jobs.some((job) => job.hasSent)) {
+    reloadAll();
+  }
+  if (isDone && result?.details) {
+    ask(title, null, [h("p", {}, result.text), result.details]);
+  } else if (isDone) {
+    notify(typeof result === "string" ? result : (result?.text ?? `${title}: done.`));
+  } else if (failure && failure.outcome !== NOT_DONE) {
+    notify(`${title}: ${failure.outcome.toLowerCase()}.`, "error");
+  }
+  return isDone;
+}
+
+function describe(error, jobs, verb) {
+  const reason = error.message.replace(/[^.]$/, "$&.");
+  if (error.outcome) {
+    return { outcome: error.outcome, text: reason };
+  }
+  if (error.isInDoubt) {
+    return {
+      outcome: UNKNOWN,
+      text: `${reason} The change may have been made, or still be. Press ${verb} to find out.`,
+    };
+  }
+  return jobs.some((job) => job.isInDoubt)
+    ? {
+        outcome: UNKNOWN,
+        text: `An earlier attempt got no answer, and may have been made. This one was not: ${reason}`,
+      }
+    : { outcome: NOT_DONE, text: reason };
+}
+
+/** As change(), but the user has to type a word first. */
+export const guardedChange = (title, verb, word, content, run) =>
+  change(title, verb, [content, field(["Type ", data(word), " to confirm"], "confirmation")], (values, job) => {
+    if (values.confirmation !== word) {
+      throw new Error("The confirmation does not match.");
+    }
+    return run(values, job);
+  });

@@ -1,0 +1,74 @@
+// The review and the write of one value. The write succeeds only if the key is as the review has shown it.
+
+import { call } from "./api.js";
+import { foundBy, ifUnchanged } from "./batches.js";
+import { decode } from "./bytes.js";
+import { change } from "./change.js";
+import { fill, h, keyName, muted } from "./dom.js";
+import { count, hexId } from "./format.js";
+import { warnings } from "./forms.js";
+import { mayRead } from "./user.js";
+import { comparison, sideBySide } from "./value.js";
+
+/**
+ * `draft` has the `key`, its `value`, the key-value that the user has `seen` if there is one, and the `faults` that the
+ * user must accept. A new key may have a `lease`, or the `ttl` of a new one. Resolves to whether it was written.
+ */
+export async function save(title, verb, draft) {
+  const { key, value, faults = [] } = draft;
+  let { seen } = draft;
+  const before = decode(seen?.value);
+  const review = h("div", {}, (seen || value) && (await comparison(key, before, value)), expiry(draft, seen));
+  // A comparison needs the right to read.
+  const isBlind = !mayRead(key);
+  const blind = isBlind ? ["You may not read this key, so the console cannot tell whether this replaces a value."] : [];
+  const content = [keyName(key), review, warnings([...faults, ...blind], "Save it anyway")];
+
+  let granted;
+  return change(title, verb, content, async (values, job) => {
+    // A lease that stays without a key ends by itself, so its grant cannot leave the outcome in doubt.
+    granted ??= draft.ttl && (await call("lease/grant", { TTL: draft.ttl }, job.signal)).ID;
+    const lease = granted || draft.lease || seen?.lease;
+    const put = { request_put: { key: btoa(key), value: btoa(value), lease } };
+    const request = isBlind ? { success: [put] } : ifUnchanged(btoa(key), seen?.mod_revision, put);
+    const response = await job.write("kv/txn", request).catch((error) => {
+      granted = error.message.includes("lease not found") ? undefined : granted;
+      throw error;
+    });
+    if (response.succeeded) {
+      return `Saved as revision ${response.header.revision}.`;
+    }
+    const found = foundBy(response);
+    if (found && decode(found.value) === value && found.lease === lease) {
+      return `Already saved, as revision ${found.mod_revision}.`;
+    }
+    const reason = !found ? "The key has been deleted." : seen ? "The key has changed." : "The key exists already.";
+    seen = found;
+    fill(review, await conflict(draft, found), expiry(draft, found));
+    throw new Error(reason);
+  });
+}
+
+async function conflict({ key, value }, found) {
+  if (!found) {
+    return warnings(["The key does not exist any more."], "Create it again");
+  }
+  const theirs = decode(found.value);
+  return [
+    await sideBySide(key, [`Stored, at revision ${found.mod_revision}`, theirs], ["Yours", value]),
+    await comparison(key, theirs, value),
+    warnings(["Somebody else has written the stored value."], "Save mine on top of it"),
+  ];
+}
+
+function expiry({ ttl, lease, hadLease }, seen) {
+  if (ttl) {
+    return muted(`The key gets a new lease, and is deleted after ${count(ttl)} s unless that is kept alive.`);
+  }
+  if (lease || seen?.lease) {
+    return muted(
+      `The key ${lease ? "gets the" : "keeps its"} lease ${hexId(lease ?? seen.lease)}, and is deleted when that ends.`,
+    );
+  }
+  return muted(hadLease ? "The key had a lease. It gets none, and does not expire." : "The key does not expire.");
+}

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { fromText, plainText } from "../../main/resources/dev/cairn/console/bytes.js";
+import * as layout from "../../main/resources/dev/cairn/console/layout.js";
+import { LineEnds } from "../../main/resources/dev/cairn/console/line-ends.js";
+
+test("lines keep their ends when others are added and removed", () => {
+  const ends = new LineEnds("a\r\nb\nc\rd");
+  assert.equal(ends.join(["a", "b", "c", "d"]), "a\r\nb\nc\rd");
+  ends.apply({ action: "insert", start: { row: 2 }, end: { row: 3 } });
+  assert.equal(ends.join(["a", "b", "new", "c", "d"]), "a\r\nb\nnew\r\nc\rd");
+  ends.apply({ action: "remove", start: { row: 0 }, end: { row: 1 } });
+  assert.equal(ends.join(["b", "new", "c", "d"]), "b\nnew\r\nc\rd");
+});
+
+test("a key is plain text unless it has hidden bytes", () => {
+  assert.equal(plainText(fromText("/é/https%3A%25")), "/é/https%3A%25");
+  for (const bytes of ["/a\n", "/\xff", fromText("/\u202e")]) {
+    assert.equal(plainText(bytes), null);
+  }
+});
+
+test("formats XML, but not inside elements with text", () => {
+  const xml = '<?xml version="1.0"?><a x="1>2"><!-- <c> --><b> one <i>two</i></b>\n\n<c><d/></c><e> </e></a>';
+  const lines = [
+    '<?xml version="1.0"?>',
+    '<a x="1>2">',
+    "  <!-- <c> -->",
+    "  <b> one <i>two</i></b>",
+    "  <c>",
+    "    <d/>",
+    "  </c>",
+    "  <e> </e>",
+    "</a>",
+    "",
+  ];
+  assert.equal(layout.formatXml(xml), lines.join("\n"));
+  assert.equal(layout.formatXml(lines.join("\n")), lines.join("\n"));
+});
+
+test("formats TOML, but not inside strings and comments", () => {
+  const kept = `"""\nx=1,2  \n\\""" """ # it's a=b\n`;
+  assert.equal(layout.formatToml(`a=[1,2 ,"3,4"]  \nb  =${kept}c='='`), `a = [1, 2, "3,4"]\nb = ${kept}c = '='`);
+});
+
+test("formats properties, but not their values", () => {
+  assert.equal(
+    layout.formatProperties("  a : 1 \n# b = 2\n\nc\\ d  x\\\n  y = z\ne\n"),
+    "a=1 \n# b = 2\n\nc\\ d=x\\\n  y = z\ne=\n",
+  );
+});
+
+test("finds broken escapes and repeated keys in properties", () => {
+  assert.equal(layout.faultOfProperties("a=\\u00e9 c:\\\\users\n# \\u\nb=2"), undefined);
+  assert.equal(layout.faultOfProperties("a=1\nb=c:\\users").offset, 4);
+  assert.match(layout.faultOfProperties("a=1\na:2").message, /twice/);
+});
