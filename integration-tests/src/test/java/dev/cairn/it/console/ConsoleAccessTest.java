@@ -75,7 +75,7 @@ class ConsoleAccessTest {
                     "role add team",
                     "role grant-permission team --prefix read /app/",
                     "role grant-permission team --prefix write /team/",
-                    "role grant-permission team readwrite m n",
+                    "role grant-permission team readwrite m p",
                     "user add ada:pass",
                     "user grant-role ada team",
                     "user add bob:pass",
@@ -114,7 +114,7 @@ class ConsoleAccessTest {
 
     /** A new password ends the user's tokens, as their expiry does. */
     private static void outlivesTheLogin(Browser browser, ServerProcess server) {
-        browser.click("Keys").click("m up to n").click("m2").sees("two").click("Edit").edit("kept").click("Review");
+        browser.click("Keys").click("m up to p").click("m2").sees("two").click("Edit").edit("kept").click("Review");
         endLogin(server);
         logIn(browser.click("Save"), "ada").sees("Saved as revision", "kept");
 
