@@ -15,10 +15,10 @@ is_private() {
 # Prints what a cache holds for, and nothing else that a copy of the distribution could change.
 cache_inputs() (
     set +f
-    printf '%s\n' "$java_home" "$java_full" "$required"
+    printf '%s\n' "${java_home#"$dist"/}" "$java_full" "$required"
     # The JVM refuses the cache of another build of its version, and that of a runtime with other modules.
     JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$java_home/bin/java" -Xinternalversion 2>/dev/null
-    wc -c "$java_home/lib/modules" 2>/dev/null
+    wc -c 2>/dev/null <"$java_home/lib/modules"
     # Older JVMs refuse a cache whose jars have moved.
     [ "$java_version" -ge 25 ] || printf '%s\n' "$class_path"
     # The JVM compares only size and time, and all builds have the same time. The end of a jar has the checksums of its

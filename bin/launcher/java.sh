@@ -42,6 +42,9 @@ find_java() {
         [ "$java_version" -ge 17 ] || die "no Java 17 or later${1:+ with bin/$1} in CAIRN_JAVA_HOME=$CAIRN_JAVA_HOME"
         return 0
     fi
+    # The archive for Linux and the packages have their own runtime, with which their class cache was made.
+    consider "$home/runtime" "${1:-}"
+    [ "$java_version" -lt 17 ] || return 0
     if [ -n "${JAVA_HOME:-}" ]; then
         consider "$JAVA_HOME" "${1:-}"
         [ "$java_version" -lt 17 ] || return 0
