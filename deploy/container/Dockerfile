@@ -6,17 +6,11 @@
 FROM golang:1.27-trixie AS etcdctl
 WORKDIR /source
 COPY deploy/container/etcdctl/ ./
-ENV CGO_ENABLED=0
-RUN go build -trimpath -ldflags='-s -w' -o /out/etcdctl go.etcd.io/etcd/etcdctl/v3 \
-    && go list -deps -f '{{with .Module}}{{.Path}} {{.Dir}}{{end}}' go.etcd.io/etcd/etcdctl/v3 >modules \
-    && sort -u -o modules modules \
-    && while read -r module directory; do \
-        find "$directory" -maxdepth 1 -type f \( -name 'LICENSE*' -o -name 'NOTICE*' \) \
-            -exec install -D -m 644 -t "/out/legal/$module" {} + || exit; \
-    done <modules
+RUN sh build /out/etcdctl /out/legal
 
+# The archive for Linux has the same runtime: deploy/package/bundle reads its options here.
 FROM eclipse-temurin:25-jdk AS runtime
-RUN jlink --strip-debug --no-header-files --no-man-pages --compress zip-6 --output /out --add-modules \
+RUN jlink --output /out --strip-debug --no-header-files --no-man-pages --compress zip-6 --add-modules \
     java.base,java.logging,java.management,java.naming,java.xml,jdk.attach,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.jfr,jdk.net,jdk.unsupported \
     # The start script chooses the libraries in machine code by these lines, which jlink leaves out.
     && grep -E '^(OS_ARCH|OS_NAME|LIBC)=' "$JAVA_HOME/release" >>/out/release

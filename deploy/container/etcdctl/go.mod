@@ -1,4 +1,4 @@
-// Pins the etcdctl of the image. "go install" cannot build it, because its own go.mod replaces modules.
+// Pins the etcdctl that Cairn ships. "go install" cannot build it, because its own go.mod replaces modules.
 module dev.cairn/deploy/container/etcdctl
 
 go 1.27.0

@@ -45,6 +45,8 @@
       <excludes>
         <exclude>check</exclude>
         <exclude>release</exclude>
+        <exclude>publish/**</exclude>
+        <exclude>package/**</exclude>
         <exclude>pom.xml</exclude>
         <exclude>src/**</exclude>
         <exclude>target/**</exclude>
