@@ -1,4 +1,5 @@
-# Publishes what deploy/release builds when a tag such as v0.1.0 is pushed; see CONTRIBUTING.md. It runs no tests.
+# Builds and publishes a release when a tag such as v0.1.0 is pushed; see docs/internals/publishing.md. Each job can run
+# again after a failure.
 name: release
 
 on:
@@ -16,9 +17,63 @@ defaults:
     shell: bash
 
 jobs:
-  release:
-    runs-on: ubuntu-24.04
+  # The class cache is made by a JVM that runs, so each architecture is built on its own processor.
+  build:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {arch: amd64, runner: ubuntu-24.04}
+          - {arch: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 45
+    env:
+      ARCH: ${{ matrix.arch }}
+      CAIRN_URL: ${{ github.server_url }}/${{ github.repository }}
+      CAIRN_MAINTAINER: ${{ vars.CAIRN_MAINTAINER }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # Without caches, so that no other run can influence the release.
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+          check-latest: true
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.27"
+          check-latest: true
+          cache: false
+      - name: Build the files
+        run: |
+          export CAIRN_REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}
+          deploy/release "${GITHUB_REF_NAME#v}" "dist/$ARCH/files"
+      - name: Install the deb, and use it
+        run: |
+          sudo apt-get install --yes --no-install-recommends "./dist/$ARCH/files/"*.deb
+          sudo timeout 120 systemctl start etcd
+          etcdctl put greeting hello
+          sudo grep -q /usr/lib/cairn/cache/ "/proc/$(systemctl show --property=MainPID --value etcd)/maps"
+      - name: Build the image from the archive
+        run: |
+          mkdir dist/context
+          tar -xzf "dist/$ARCH/files/"cairn-*-linux-*.tar.gz -C dist/context --strip-components=1
+          image=$(sed -n 's/^ *image: //p' dist/context/deploy/compose/compose.yaml)
+          docker build -f dist/context/deploy/container/Dockerfile -t "$image" dist/context
+          docker run --rm "$image" etcd --version
+          docker save --output "dist/$ARCH/image.tar" "$image"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.arch }}
+          path: dist/${{ matrix.arch }}
+          overwrite: true
+
+  publish:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
     permissions:
       contents: write
       packages: write
@@ -26,51 +81,18 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      # Without a cache, so that no other run can influence the release.
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 25
       - uses: azure/setup-helm@v4
         with:
           version: v4.2.0
-      - name: Choose the version and the registry
-        run: |
-          {
-            echo "VERSION=${GITHUB_REF_NAME#v}"
-            echo "CAIRN_REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"
-          } >>"$GITHUB_ENV"
-      - name: Build
-        run: |
-          deploy/release "$VERSION" "$RUNNER_TEMP/release" | tee "$RUNNER_TEMP/release.log"
-          sed -n 's/^image: /IMAGE=/p' "$RUNNER_TEMP/release.log" >>"$GITHUB_ENV"
-      - name: Publish the image and the chart
-        working-directory: ${{ runner.temp }}/release
+      - uses: actions/download-artifact@v5
+        with:
+          path: dist
+      - name: Publish
         env:
           GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
         run: |
+          export CAIRN_REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          docker push "$IMAGE"
-          helm push "etcd-$VERSION.tgz" "oci://$CAIRN_REGISTRY/cairn/charts"
-      - name: Publish the Maven repository
-        working-directory: ${{ runner.temp }}/release/maven
-        env:
-          GH_TOKEN: ${{ github.token }}
-        run: |
-          find . -type f -printf '%P\n' | sort | while read -r file; do
-            curl --fail-with-body --no-progress-meter --max-time 300 --user "$GITHUB_ACTOR:$GH_TOKEN" \
-              --upload-file "$file" "https://maven.pkg.github.com/${GITHUB_REPOSITORY,,}/$file"
-          done
-      # This step is the last, so that a release on GitHub means that everything is published.
-      - name: Publish the files
-        working-directory: ${{ runner.temp }}/release
-        env:
-          GH_TOKEN: ${{ github.token }}
-        run: |
-          tar -czf "cairn-$VERSION-maven.tar.gz" maven
-          options=(--repo "$GITHUB_REPOSITORY" --verify-tag --title "Cairn $VERSION")
-          [[ $VERSION != *-* ]] || options+=(--prerelease)
-          changelog=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md
-          gh release create "$GITHUB_REF_NAME" "${options[@]}" --notes "See the [changelog]($changelog)." \
-            cairn-* "etcd-$VERSION.tgz" SHA256SUMS
+          deploy/publish/github "${GITHUB_REF_NAME#v}" dist/arm64 dist/amd64
