@@ -9,50 +9,79 @@ import os
 import re
 import subprocess
 import tarfile
-from pathlib import Path
 from xml.etree import ElementTree
 from zipfile import ZipFile
 
 import yaml
-from containers import ETCDCTL, IMAGE, REPOSITORY, ContainerTest, output, page, wait_for
-
-VERSION = IMAGE.split("-cairn.")[1]
-FIRST, SECOND = (Path(os.environ["CAIRN_RELEASES"], run) for run in ("first", "second"))
+from containers import ETCDCTL, IMAGE, REPOSITORY, ContainerTest, attempt, output, page, wait_for
+from releases import ARCHIVE, DEB, FIRST, RPM, SECOND, VERSION
 
 
-def artifact(name, suffix):
-    return FIRST / f"maven/dev/cairn/{name}/{VERSION}/{name}-{VERSION}{suffix}"
+def checksums(archive):
+    """Those of the files in a tar archive, by their names."""
+    with tarfile.open(archive) as tar:
+        return {file.name: hashlib.sha256(tar.extractfile(file).read()).hexdigest() for file in tar if file.isfile()}
 
 
 class ReleaseTest(ContainerTest):
     maxDiff = None
 
-    def unpack(self):
-        output("tar", "-xzf", FIRST / f"cairn-{VERSION}.tar.gz", "-C", self.directory)
-        return self.directory / f"cairn-{VERSION}"
+    def unpack(self, archive=f"cairn-{VERSION}.tar.gz"):
+        output("tar", "-xzf", FIRST / archive, "-C", self.directory)
+        [top] = self.directory.iterdir()
+        return top
 
-    def test_two_runs_give_the_same_files(self):
-        self.assertEqual((FIRST / "SHA256SUMS").read_text(), (SECOND / "SHA256SUMS").read_text())
+    def unpack_maven(self):
+        """Returns a function that gives the path of an artifact."""
+        maven = self.unpack(f"cairn-{VERSION}-maven.tar.gz")
+        return lambda name, suffix: maven / f"dev/cairn/{name}/{VERSION}/{name}-{VERSION}{suffix}"
 
-    def test_stops_before_the_build_if_no_engine_works(self):
-        for engine in "docker", "podman":
-            (self.directory / engine).symlink_to("/bin/false")
-        environment = {**os.environ, "PATH": f"{self.directory}:{os.environ['PATH']}"}
-        command = (REPOSITORY / "deploy/release", VERSION, self.directory / "files")
-        result = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-        self.assertEqual((result.returncode, result.stdout), (1, ""))
-        self.assertIn("the image needs Docker or Podman", result.stderr)
+    def test_two_runs_give_the_same_files_except_for_the_class_cache(self):
+        first, second = (set((run / "SHA256SUMS").read_text().splitlines()) for run in (FIRST, SECOND))
+        self.assertLessEqual({line.split()[1] for line in first ^ second}, {ARCHIVE, DEB, RPM})
+        first, second = (checksums(run / ARCHIVE).items() for run in (FIRST, SECOND))
+        self.assertEqual([name for name, _ in first ^ second if "/cache/classes-" not in name], [])
 
-    def test_has_the_checksum_of_each_file(self):
-        files = [path for path in FIRST.rglob("*") if path.is_file() and path.name != "SHA256SUMS"]
+    def test_stops_before_the_build_without_the_right_jdk(self):
+        (self.directory / "release").write_text('JAVA_VERSION="21.0.1"\n')
+        environment = {**os.environ, "JAVA_HOME": str(self.directory)}
+        result = attempt(REPOSITORY / "deploy/release", VERSION, self.directory / "files", env=environment)
+        self.assertEqual(result.returncode, 1)
+        self.assertRegex(result.stdout, r"\Arelease: set JAVA_HOME to JDK 25.*\n\Z")
+
+    def test_has_the_files_of_the_manual_and_their_checksums(self):
+        files = [ARCHIVE, DEB, RPM, f"cairn-{VERSION}.tar.gz", f"cairn-{VERSION}.cdx.json",
+                 f"cairn-{VERSION}-maven.tar.gz", f"etcd-{VERSION}.tgz"]
+        self.assertCountEqual(os.listdir(FIRST), [*files, "SHA256SUMS"])
         checked = output("sha256sum", "--check", "SHA256SUMS", cwd=FIRST).splitlines()
-        self.assertCountEqual(checked, [f"{file.relative_to(FIRST)}: OK" for file in files])
+        self.assertCountEqual(checked, [f"{file}: OK" for file in files])
+        named = re.findall(r"(?m)^\| `(\S*VERSION\S*)` \|", (REPOSITORY / "docs/start/install.md").read_text())
+        found = [list(FIRST.glob(name.replace("VERSION", VERSION).replace("ARCH", "*"))) for name in named]
+        self.assertCountEqual([[path.name for path in paths] for paths in found], [[file] for file in files])
 
-    def test_has_the_checksums_that_maven_reads(self):
-        for file in artifact("cairn", ".pom"), artifact("cairn-client", ".jar"):
-            self.assertEqual(Path(f"{file}.sha1").read_text().strip(), hashlib.sha1(file.read_bytes()).hexdigest())
+    def test_serves_in_a_bare_debian_without_java(self):
+        home = self.unpack(ARCHIVE)
+        server = self.start("--user=1234", "--workdir=/tmp", "--env=JAVA_HOME=/nowhere", f"--volume={home}:/a b:ro",
+                            "debian:trixie-slim", "/a b/bin/etcd").await_page()
+        self.assertIn("/a b/cache/classes-", server.process_file("maps"))
+        server.execute("/a b/bin/etcdctl", "put", "greeting", "hello")
+        server.execute("/a b/bin/etcdctl", "snapshot", "save", "saved.db")
+        status = server.execute("/a b/bin/etcdutl", "snapshot", "status", "saved.db", "-w", "json")
+        self.assertIn('"revision":2', status)
+        self.assertEqual(server.stop(), 0)
+        for line in server.log().splitlines():
+            self.assertNotEqual(json.loads(line)["caller"], "bin/etcd", line)
 
-    def test_serves_from_the_archive(self):
+    def test_has_the_runtime_and_the_etcdctl_of_the_image(self):
+        home = self.unpack(ARCHIVE)
+        for ours, theirs in ("runtime/lib/modules", "/opt/java/lib/modules"), ("bin/etcdctl", "/usr/local/bin/etcdctl"):
+            self.assertIn(hashlib.sha256((home / ours).read_bytes()).hexdigest(),
+                          output("podman", "run", "--rm", "--no-healthcheck", IMAGE, "sha256sum", theirs))
+
+    def test_trusts_no_authority_of_the_build_machine(self):
+        self.assertEqual(list(self.unpack(ARCHIVE).rglob("cacerts")), [])
+
+    def test_serves_from_the_distribution_with_a_jdk(self):
         etcd = self.unpack() / "bin/etcd"
         self.assertIn(f"(Cairn {VERSION})", output(etcd, "--version"))
         environment = {**os.environ, "CAIRN_CACHE": "off"}
@@ -105,6 +134,7 @@ class ReleaseTest(ContainerTest):
         ], [])
 
     def test_has_sources_and_javadoc_of_each_library(self):
+        artifact = self.unpack_maven()
         names = {
             "client": "client/EtcdClient",
             "embedded": "embedded/EtcdNode",
@@ -118,9 +148,10 @@ class ReleaseTest(ContainerTest):
                     self.assertIn(f"dev/cairn/{name}.{extension}", jar.namelist())
 
     def test_has_all_artifacts_that_the_libraries_need(self):
+        artifact = self.unpack_maven()
         needed = {
             reference.findtext("{*}artifactId")
-            for pom in map(ElementTree.parse, FIRST.rglob("*.pom"))
+            for pom in map(ElementTree.parse, self.directory.rglob("*.pom"))
             for reference in pom.findall("{*}parent") + pom.findall("{*}dependencies/{*}dependency")
             if reference.findtext("{*}groupId") == "dev.cairn" and reference.findtext("{*}scope") != "test"
         }
