@@ -94,7 +94,10 @@ public final class EtcdView {
                 }
             }
         };
-        visit(view.txn(), tables, () -> visitRevisions(view, crc::update));
+        visit(view.txn(), tables, () -> visitRevisions(view, (revision, record) -> {
+            crc.update(revision, record);
+            view.scanned();
+        }));
         return crc.value();
     }
 }

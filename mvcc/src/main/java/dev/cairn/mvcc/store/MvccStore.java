@@ -592,16 +592,16 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
     }
 
     @Override
-    public HashKv hashKv(long revision) throws KvException {
-        return hashKv(revision, false);
+    public HashKv hashKv(long revision, Runnable endSlice) throws KvException {
+        return hashKv(revision, false, endSlice);
     }
 
     @Override
     public HashKv hashKvForCheck(long revision) throws KvException {
-        return hashKv(revision, true);
+        return hashKv(revision, true, UNSLICED);
     }
 
-    private HashKv hashKv(long revision, boolean toleratesDamage) throws KvException {
+    private HashKv hashKv(long revision, boolean toleratesDamage, Runnable endSlice) throws KvException {
         long started = System.nanoTime();
         try (StoreFlusher.FlushedView flushed = flusher.flushAndOpen()) {
             KvHashes.Stored stored = hashes.find(revision);
@@ -619,7 +619,9 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
             if (toleratesDamage) {
                 toleratingDamage(() -> hash.step(flushed.view(), Long.MAX_VALUE));
             } else {
-                hash.step(flushed.view(), Long.MAX_VALUE);
+                while (!hash.step(flushed.view(), state.limits().sliceEntries())) {
+                    endSlice.run();
+                }
             }
             meter.onHashKv(System.nanoTime() - started);
             return new HashKv(hash.value(), flushed.compacted(), hashed, flushed.current());
@@ -635,10 +637,10 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
     }
 
     @Override
-    public int hash() {
+    public int hash(Runnable endSlice) {
         long started = System.nanoTime();
         try (StoreFlusher.FlushedView flushed = flusher.flushAndOpen()) {
-            int hash = EtcdView.hash(flushed.view());
+            int hash = EtcdView.hash(flushed.view().slicedBy(endSlice));
             meter.onHash(System.nanoTime() - started);
             return hash;
         }

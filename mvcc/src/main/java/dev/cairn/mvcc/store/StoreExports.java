@@ -20,7 +20,12 @@ public interface StoreExports {
      *
      * @throws KvException COMPACTED or FUTURE_REVISION
      */
-    HashKv hashKv(long revision) throws KvException;
+    default HashKv hashKv(long revision) throws KvException {
+        return hashKv(revision, StoreReads.UNSLICED);
+    }
+
+    /** As {@link #hashKv(long)}. {@code endSlice} runs after each slice of the scan, and may end it by throwing. */
+    HashKv hashKv(long revision, Runnable endSlice) throws KvException;
 
     /** As {@link #hashKv(long)}, for checks between members. It {@linkplain #toleratingDamage tolerates damage}. */
     HashKv hashKvForCheck(long revision) throws KvException;
@@ -32,7 +37,12 @@ public interface StoreExports {
      * The hash of the whole store, computed as etcd's {@code Maintenance.Hash} does. Flushes first. The time it takes
      * is proportional to the size of the store.
      */
-    int hash();
+    default int hash() {
+        return hash(StoreReads.UNSLICED);
+    }
+
+    /** As {@link #hash()}. {@code endSlice} runs after each slice of the scan, and may end it by throwing. */
+    int hash(Runnable endSlice);
 
     /**
      * Passes the whole content to the visitor in the form of etcd's buckets. Buckets and pairs come in byte order, and

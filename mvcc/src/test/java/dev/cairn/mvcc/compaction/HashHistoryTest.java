@@ -1,5 +1,8 @@
 package dev.cairn.mvcc.compaction;
 
+import java.util.concurrent.CancellationException;
+import dev.cairn.mvcc.StoreLimits;
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -55,6 +58,23 @@ class HashHistoryTest {
                 // Completes the scheduled compaction, as etcd did before it continued.
                 store.export(NOTHING);
             }
+        }
+    }
+
+    @Test
+    void shouldEndAtASliceAndGiveTheSameDigestInSlices() throws Exception {
+        try (MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()))) {
+            for (int i = 1; i <= 3 * StoreLimits.DEFAULT.sliceEntries(); i++) {
+                store.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + i)).build());
+                store.applied(i, 1);
+            }
+            Runnable leave = () -> {
+                throw new CancellationException();
+            };
+
+            assertThatThrownBy(() -> store.hash(leave)).isInstanceOf(CancellationException.class);
+            assertThatThrownBy(() -> store.hashKv(0, leave)).isInstanceOf(CancellationException.class);
+            assertThat(store.hashKv(0)).isEqualTo(store.hashKvForCheck(0));
         }
     }
 

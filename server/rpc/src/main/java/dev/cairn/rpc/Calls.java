@@ -142,6 +142,13 @@ final class Calls {
         }
     }
 
+    /** Ends a long job inside {@link #run} if its client has left. */
+    static void endIfCancelled(StreamObserver<?> call) {
+        if (isCancelled(call)) {
+            throw Status.CANCELLED.asRuntimeException();
+        }
+    }
+
     static <R> void answer(StreamObserver<R> call, R response) {
         // A cancelled call accepts no response, which is not an error.
         if (isCancelled(call)) {

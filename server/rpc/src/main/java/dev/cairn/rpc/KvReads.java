@@ -176,9 +176,7 @@ final class KvReads {
         /** Lets other reads run, and ends this one if its client has left. */
         private void endSlice() {
             readers.endSlice();
-            if (Calls.isCancelled(call)) {
-                throw Status.CANCELLED.asRuntimeException();
-            }
+            Calls.endIfCancelled(call);
         }
 
         /** Sends the response, unless the permissions have changed since they were checked. */

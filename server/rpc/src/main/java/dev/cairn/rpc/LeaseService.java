@@ -188,7 +188,7 @@ public final class LeaseService {
             KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, 1));
             FailPoint.BEFORE_LOOKUP_WHEN_LEASE_TIME_TO_LIVE.hit();
             try {
-                LeaseTimeToLiveResponse.Builder response = TimeToLives.lookUp(lessor, request);
+                LeaseTimeToLiveResponse.Builder response = TimeToLives.lookUp(lessor, request, () -> Calls.endIfCancelled(call));
                 if (response != null) {
                     answer(who, response, memory);
                 } else {

@@ -185,7 +185,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                         call,
                         HashResponse.newBuilder()
                                 .setHeader(headers.current())
-                                .setHash(store.hash())
+                                .setHash(store.hash(() -> Calls.endIfCancelled(call)))
                                 .build()));
     }
 
@@ -193,7 +193,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> call) {
         Calls.runOn(fullScans, call, Context.current(), () -> {
             try {
-                HashKv hash = store.hashKv(request.getRevision());
+                HashKv hash = store.hashKv(request.getRevision(), () -> Calls.endIfCancelled(call));
                 Calls.answer(
                         call,
                         HashKVResponse.newBuilder()

@@ -39,9 +39,19 @@ public final class TimeToLives {
      */
     public static LeaseTimeToLiveResponse.@Nullable Builder lookUp(Lessor lessor, LeaseTimeToLiveRequest request)
             throws LeaseException {
+        return lookUp(lessor, request, () -> {});
+    }
+
+    /** As the other overload. {@code check} runs after each slice of the keys, and may end the lookup by throwing. */
+    public static LeaseTimeToLiveResponse.@Nullable Builder lookUp(
+            Lessor lessor, LeaseTimeToLiveRequest request, Runnable check) throws LeaseException {
+        Runnable endSlice = () -> {
+            FairReads.endSliceIfReader();
+            check.run();
+        };
         TimeToLive left = lessor.timeToLive(request.getID(), System.nanoTime());
         List<ByteString> keys =
-                request.getKeys() ? lessor.attachedKeys(request.getID(), FairReads::endSliceIfReader) : List.of();
+                request.getKeys() ? lessor.attachedKeys(request.getID(), endSlice) : List.of();
         return keys == null
                 ? null
                 : LeaseTimeToLiveResponse.newBuilder()
