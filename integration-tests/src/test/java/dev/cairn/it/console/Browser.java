@@ -40,6 +40,7 @@ public final class Browser implements AutoCloseable {
     static final String DOWN = "\uE015";
 
     private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
+    private static final String HOME = "home";
     private static final Duration LIMIT = Duration.ofSeconds(40);
 
     /** While a dialog is open, nothing below it can be used. */
@@ -51,11 +52,10 @@ public final class Browser implements AutoCloseable {
     private final Path downloads;
     private String base;
 
-    /** The directory is also the browser's home. */
     public Browser(Path downloads) {
         assumeTrue(Files.isExecutable(DRIVER), "the packages chromium and chromium-driver are not installed");
         this.downloads = downloads;
-        driver = Command.start(List.of(DRIVER.toString(), "--port=0"), Map.of("HOME", downloads.toString()), downloads);
+        driver = Command.start(List.of(DRIVER.toString(), "--port=0"), Map.of("HOME", downloads.resolve(HOME).toString()), downloads);
         base = "http://127.0.0.1:"
                 + driver.awaitLines(4, LIMIT).replaceFirst("(?s).*successfully on port (\\d+).*", "$1") + "/session";
         List<String> arguments = List.of(
@@ -88,17 +88,17 @@ public final class Browser implements AutoCloseable {
     }
 
     /** A browser that presents this certificate to the servers that ask for one. */
-    static Browser withCertificate(Path home, Path certificate, Path key) throws IOException {
+    static Browser withCertificate(Path downloads, Path certificate, Path key) throws IOException {
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/pk12util")), "the package libnss3-tools is not installed");
-        String store = "sql:" + Files.createDirectories(home.resolve(".pki/nssdb"));
-        String bundle = home.resolve("client.p12").toString();
+        String store = "sql:" + Files.createDirectories(downloads.resolve(HOME).resolve(".pki/nssdb"));
+        String bundle = downloads.resolve("client.p12").toString();
         for (List<String> command : List.of(
                 List.of("openssl", "pkcs12", "-export", "-passout", "pass:", "-in", certificate.toString(), "-inkey", key.toString(), "-out", bundle),
                 List.of("certutil", "-N", "--empty-password", "-d", store),
                 List.of("pk12util", "-i", bundle, "-W", "", "-d", store))) {
             Command.run(command, LIMIT).success();
         }
-        return new Browser(home);
+        return new Browser(downloads);
     }
 
     /** Loads the page anew, even if only the fragment differs. */
@@ -116,7 +116,11 @@ public final class Browser implements AutoCloseable {
     }
 
     Browser clickAt(String path) {
-        return retry(() -> post(find(path) + "/click", Map.of()));
+        return retry(() -> {
+            // WebDriver takes an element below the header, which stays at the top, for visible.
+            post("/execute/sync", Map.of("script", "arguments[0].scrollIntoView({block: 'nearest'})", "args", List.of(element(path))));
+            post(find(path) + "/click", Map.of());
+        });
     }
 
     Browser type(String name, String text) {

@@ -43,7 +43,8 @@ export async function save(title, verb, draft) {
       return `Already saved, as revision ${found.mod_revision}.`;
     }
     const reason = !found ? "The key has been deleted." : seen ? "The key has changed." : "The key exists already.";
-    seen = found;
+    // The user may think for a while, so the next attempt gets a lease with its whole time.
+    [seen, granted] = [found, undefined];
     fill(review, await conflict(draft, found), expiry(draft, found));
     throw new Error(reason);
   });
