@@ -7,10 +7,21 @@ import { LineEnds } from "../../main/resources/dev/cairn/console/line-ends.js";
 test("lines keep their ends when others are added and removed", () => {
   const ends = new LineEnds("a\r\nb\nc\rd");
   assert.equal(ends.join(["a", "b", "c", "d"]), "a\r\nb\nc\rd");
-  ends.apply({ action: "insert", start: { row: 2 }, end: { row: 3 } });
+  ends.apply({ action: "insert", start: { row: 2 }, end: { row: 3 }, lines: ["new", ""] });
   assert.equal(ends.join(["a", "b", "new", "c", "d"]), "a\r\nb\nnew\r\nc\rd");
-  ends.apply({ action: "remove", start: { row: 0 }, end: { row: 1 } });
+  ends.apply({ action: "remove", start: { row: 0 }, end: { row: 1 }, lines: ["a", ""] });
   assert.equal(ends.join(["b", "new", "c", "d"]), "b\nnew\r\nc\rd");
+});
+
+test("lines keep their ends through Undo and through pasting", () => {
+  const ends = new LineEnds("a\r\nb\nc");
+  const all = { start: { row: 0 }, end: { row: 2 }, lines: ["a", "b", "c"] };
+  ends.apply({ action: "remove", ...all });
+  ends.apply({ action: "insert", ...all });
+  assert.equal(ends.join(all.lines), "a\r\nb\nc");
+  ends.expect("x\ry");
+  ends.apply({ action: "insert", start: { row: 2 }, end: { row: 3 }, lines: ["x", "y"] });
+  assert.equal(ends.join(["a", "b", "x", "yc"]), "a\r\nb\nx\ryc");
 });
 
 test("a key is plain text unless it has hidden bytes", () => {
@@ -36,6 +47,10 @@ test("formats XML, but not inside elements with text", () => {
   ];
   assert.equal(layout.formatXml(xml), lines.join("\n"));
   assert.equal(layout.formatXml(lines.join("\n")), lines.join("\n"));
+});
+
+test("keeps a blank between elements of XML", () => {
+  assert.equal(layout.formatXml("<p><b>x</b> <i>y</i></p>"), "<p><b>x</b> <i>y</i></p>\n");
 });
 
 test("formats TOML, but not inside strings and comments", () => {

@@ -1,5 +1,6 @@
 package dev.cairn.it.console;
 
+import static org.awaitility.Awaitility.await;
 import static dev.cairn.it.console.FaultyProxy.Fault.HOLD_RESPONSE;
 import static dev.cairn.it.console.FaultyProxy.Fault.LOSE_REQUEST;
 import static dev.cairn.it.console.FaultyProxy.Fault.LOSE_RESPONSE;
@@ -117,6 +118,36 @@ class ConsoleChangesTest extends ProxiedConsole {
     }
 
     @Test
+    void shouldNotTakeADoubleClickForAConfirmation() {
+        site.put("/double", "old");
+        open("#keys?key=/double").click("Edit").edit("new").click("Review").sees("+ new");
+        assertThat(browser.evaluate("document.querySelector('dialog:last-of-type [type=submit]')"
+                                + ".dispatchEvent(new MouseEvent('click', {detail: 2, cancelable: true}))")
+                        .getAsBoolean())
+                .as("the click has an effect")
+                .isFalse();
+        browser.click("Save").sees("Saved as revision");
+    }
+
+    @Test
+    void shouldLeaveNoLeaseBehindAndKnowWhatAFullStoreDid() {
+        site.put("/full", "old");
+        String leases = site.ctl("lease list");
+        open("#keys").click("New key").sees("Language").seesNo("not checked").type("key", "/full");
+        browser.type("ttl", "900").click("Review").click("Create").sees("exists already");
+        await().untilAsserted(() -> assertThat(site.ctl("lease list")).hasSameSizeAs(leases));
+
+        open("#keys?key=/full").click("Edit").edit("new").click("Review");
+        browser.evaluate("fetch('api/maintenance/alarm', {method: 'POST', body: JSON.stringify("
+                + "{action: 'ACTIVATE', alarm: 'NOSPACE', memberID: '1'})}).then(response => response.ok)");
+        try {
+            browser.click("Save").sees("Not done. etcdserver: mvcc: database space exceeded");
+        } finally {
+            site.ctl("alarm disarm");
+        }
+    }
+
+    @Test
     void shouldAskBeforeItDiscardsTypedText() {
         site.put("/typed", "old");
         open("#cluster").click("Keys").click("typed").click("Edit").sees("Language").back();
@@ -147,7 +178,7 @@ class ConsoleChangesTest extends ProxiedConsole {
         browser.click("tree/").click("a/").sees("1199", "Open folder: /tree/a/");
         browser.pointAt("//button[span='a/']").clickAt("//button[@title='New key in /tree/a/']").sees("Language").press("z");
         browser.click("Review").click("Create").sees("version 1");
-        assertThat(browser.textOf(".tree [aria-current]")).startsWith("z");
+        browser.clickAt("//a[@aria-current][span='z']");
 
         browser.click("Delete prefix").sees("Delete 251 keys").type("confirmation", "/tree/a/" + Browser.ENTER);
         browser.sees("Deleted 251 keys");

@@ -1,5 +1,7 @@
 package dev.cairn.it.console;
 
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import static dev.cairn.it.console.FaultyProxy.Fault.LOSE_REQUEST;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,7 +19,7 @@ class ConsoleEditorTest extends ProxiedConsole {
             new Sample(
                     "YAML",
                     "a: 1\na: 2",
-                    "mode:    0755 # kept\nnone:\nlist:\n- 1.10\n---\nb:   yes",
+                    "mode:    0755 # kept\nnone:\nlist:\n- 1.10\n---\nb:   yes\n",
                     "mode: 0755 # kept%0Anone:%0Alist:%0A  - 1.10%0A---%0Ab: yes%0A"),
             new Sample("TOML", "[a]\nb = nope", "[a]\nb=[1,2] # kept", "[a]%0Ab = [1, 2] # kept"),
             new Sample("XML", "<a>\n<b></a>", "<a><b>x</b></a>", "<a>%0A  <b>x</b>%0A</a>%0A"),
@@ -36,6 +38,23 @@ class ConsoleEditorTest extends ProxiedConsole {
             browser.click("Review").sees("The values are the same").click("Save").sees("version 2");
             assertThat(site.values(key)).containsExactly(sample.formatted());
         }
+    }
+
+    @Test
+    void shouldNotFormatWhatOnlyResemblesALanguage() {
+        site.put("/other/chart.yaml", "image:  {{ image }}");
+        open("#keys?key=/other/chart.yaml").click("Edit").click("Format").sees("looks like a template");
+        site.put("/other/redis.conf", "a=b%0Afoo bar%0A");
+        open("#keys?key=/other/redis.conf").click("Edit").sees("Language").seesNo("Format");
+        site.put("/other/app.env", "HOST=\"db\"%0APORT=5432%0A");
+        open("#keys?key=/other/app.env").click("Edit").click("Format").click("Review").sees("The values are the same");
+    }
+
+    @Test
+    void shouldCheckLargeYamlAtTheReview() {
+        String lines = IntStream.range(0, 30_000).mapToObj(i -> "key" + i + ": value%0A").collect(Collectors.joining());
+        site.put("/other/large.yaml", lines + "key7: again%0A");
+        open("#keys?key=/other/large.yaml").click("Edit").click("Review").sees("Line 30001: key7 is set twice");
     }
 
     @Test

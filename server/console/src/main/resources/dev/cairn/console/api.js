@@ -53,8 +53,9 @@ function errorOf({ code, message }, request) {
   if (code === PERMISSION_DENIED && read !== undefined) {
     message += `; this needs the right to read ${keyText(decode(read)) || "all keys"}`;
   }
+  const isFull = message === NO_SPACE;
   const text = session.trouble && NEEDS_QUORUM.test(message) ? `${session.trouble} (${message})` : message;
-  return Object.assign(new Error(text), { isRefusal: REFUSALS.includes(code) && message !== NO_SPACE });
+  return Object.assign(new Error(text), { isRefusal: REFUSALS.includes(code) && !isFull, isFull });
 }
 
 async function post(path, request, signal, headers) {

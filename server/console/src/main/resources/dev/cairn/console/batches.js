@@ -48,6 +48,16 @@ export const ifUnchanged = (key, seen = 0, operation) => ({
 /** The key-value that ifUnchanged() has found instead; undefined if there is none. */
 export const foundBy = ({ responses }) => responses[0].response_range.kvs?.[0];
 
+/** What ifUnchanged() would respond to a second put of each {key, value}; undefined unless all have their values. */
+export async function ifStored(pairs, signal) {
+  const found = await readAll(
+    pairs.map(({ key }) => ({ key })),
+    signal,
+  );
+  const responses = found.map((pair) => ({ responses: [{ response_range: { kvs: [pair] } }] }));
+  return found.every((pair, i) => pair && (pair.value ?? "") === pairs[i].value) ? responses : undefined;
+}
+
 /**
  * Writes many {key, value, lease, seen}, each as by ifUnchanged(). It remembers what became of each, so that a further
  * attempt continues the last one, and finds out about the writes that got no answer.
@@ -86,10 +96,10 @@ export class BulkWrite {
         await this.#send(batch, attempt);
       }
     } catch (error) {
-      throw error.needsLogin ? error : this.#failure(error.message);
+      throw error.needsLogin ? error : this.#failure(error.message, !error.isRefusal);
     }
     if (this.#open.size > 0) {
-      throw this.#failure("The member has refused keys.");
+      throw this.#failure("The member has refused keys.", true);
     }
   }
 
@@ -100,7 +110,13 @@ export class BulkWrite {
       request_txn: ifUnchanged(key, seen, { request_put: { key, value: values[i], lease } }),
     }));
     try {
-      const { responses } = await attempt.job.write("kv/txn", { success });
+      const { responses } = await attempt.job.write("kv/txn", { success }, async () => {
+        const stored = await ifStored(
+          batch.map(({ key }, i) => ({ key, value: values[i] })),
+          attempt.job.signal,
+        );
+        return stored && { responses: stored.map((response_txn) => ({ response_txn })) };
+      });
       batch.forEach((pair, i) => this.#settle(pair, values[i], responses[i].response_txn));
     } catch (error) {
       if (error.isInDoubt) {
@@ -131,7 +147,7 @@ export class BulkWrite {
     }
   }
 
-  #failure(reason) {
+  #failure(reason, canContinue) {
     const unknown = this.#inDoubt.size;
     const counts = [
       `${counted(this.written, "key")} written`,
@@ -139,7 +155,7 @@ export class BulkWrite {
       `${count(this.#total - this.written - unknown)} not written`,
     ];
     const refusal = ([{ key }, why]) => h("li", {}, keyName(decode(key)), ": ", prose(why));
-    const text = `${reason.replace(/\.$/, "")}. ${counts.filter(Boolean).join(", ")}. Another attempt continues this one.`;
+    const text = `${reason.replace(/\.$/, "")}. ${counts.filter(Boolean).join(", ")}.${canContinue ? " Another attempt continues this one." : ""}`;
     return Object.assign(new Error(text), {
       outcome: unknown > 0 ? UNKNOWN : this.written > 0 ? PARTLY_DONE : NOT_DONE,
       details: h("ul", {}, [...this.#refused].slice(0, REFUSALS_MAX).map(refusal)),

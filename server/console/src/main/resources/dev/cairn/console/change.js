@@ -38,12 +38,23 @@ class Job {
     setTimeout(() => this.#givingUp.abort(new Error("You have cancelled before the answer came.")), GRACE_MILLIS);
   }
 
-  /** As call(). An error has `isInDoubt` if the write may have taken effect, or still may. */
-  async write(path, request) {
+  /**
+   * As call(). An error has `isInDoubt` if the write may have taken effect, or still may. A full store reports an error
+   * even for a write that it has made; `ifMade()` then reads, and returns a response if it finds the write.
+   */
+  async write(path, request, ifMade) {
     this.signal.throwIfAborted();
     this.hasSent = true;
     try {
-      return await call(path, request, this.#givingUp.signal);
+      return await call(path, request, this.#givingUp.signal).catch(async (error) => {
+        if (!error.isFull || !ifMade) {
+          throw error;
+        }
+        return (
+          (await ifMade().catch(() => Promise.reject(error))) ||
+          Promise.reject(Object.assign(error, { isRefusal: true }))
+        );
+      });
     } catch (error) {
       this.isInDoubt ||= !error.isRefusal;
       throw Object.assign(error, { isInDoubt: !error.isRefusal });

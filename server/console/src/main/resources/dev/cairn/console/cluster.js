@@ -85,7 +85,11 @@ function tiles(diagnosis) {
       vitals && count(vitals.revision),
       vitals && (vitals.compact_revision > 0 ? `compacted at ${count(vitals.compact_revision)}` : "never compacted"),
     ),
-    tile("Store in use", vitals && size(db_bytes_in_use), vitals?.file_bytes && `${size(vitals.file_bytes)} on disk`),
+    tile(
+      "Store in use",
+      vitals && size(db_bytes_in_use),
+      vitals?.file_bytes && `${size(vitals.file_bytes)} on disk, compressed`,
+    ),
     tile(
       "Last backup",
       backedUpAt ? `${duration(diagnosis.time_millis - backedUpAt)} ago` : isComplete ? "none" : "unknown",
@@ -107,7 +111,7 @@ function memberRow(member, diagnosis) {
       stacked(state === "NO_LEADER" && !member.learner ? "voter" : role, vitals && `term ${count(vitals.term)}`),
     version ? stacked(version, release(report?.release ?? (diagnosis.detail && "etcd"))) : "no response",
     vitals && duration(vitals.uptime_millis),
-    report && stacked(count(newest - (report.applied_index ?? 0)), "entries"),
+    report && diagnosis.leader && stacked(count(newest - (report.applied_index ?? 0)), "entries"),
     report && store(report),
     vitals?.disk_bytes && stacked(size(vitals.disk_free_bytes), `of ${size(vitals.disk_bytes)}`),
     vitals && stacked(vitals.resident_bytes ? size(vitals.resident_bytes) : "–", `heap ${size(vitals.heap_bytes)}`),

@@ -56,6 +56,15 @@ export class Dialog {
         this.#cancel();
       }
     };
+    // The second click of a double click, or a key that is held down, was meant for what has opened this dialog.
+    const ignoreEcho = (event) => {
+      if ((event.detail > 1 || (event.repeat && event.key === "Enter")) && event.target.closest("button, input")) {
+        event.preventDefault();
+        event.stopPropagation();
+      }
+    };
+    this.#element.addEventListener("click", ignoreEcho, true);
+    this.#element.addEventListener("keydown", ignoreEcho, true);
     addEventListener("keydown", onKey, { signal: this.signal });
     stack.push(this);
     document.body.append(this.#element);

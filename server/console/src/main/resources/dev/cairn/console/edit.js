@@ -16,12 +16,13 @@ const PREVIEW_KEYS = 10;
 
 /** Resolves to the key if it was created. */
 export async function createKey(start) {
-  const name = keyFields(["Key", "key", start, { required: true }]);
-  const value = await editor(() => fields.querySelector("input").value, "");
+  const name = h("div", { className: "line" }, keyFields(["Key", "key", start, { required: true }]));
+  const input = name.querySelector("input");
+  const value = await editor(() => input.value, "");
   const fields = h(
     "div",
     {},
-    h("div", { className: "line" }, name),
+    name,
     value.element,
     h(
       "div",
@@ -40,7 +41,7 @@ export async function createKey(start) {
     const id = lease ? String(BigInt.asIntN(64, BigInt(`0x${lease}`))) : undefined;
     return (await save("New key", "Create", { key, ...(await value.read()), ttl, lease: id })) && key;
   });
-  fields.querySelector("input").setSelectionRange(Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+  input.setSelectionRange(input.value.length, input.value.length);
   return created.finally(value.close);
 }
 
@@ -73,6 +74,9 @@ export async function deleteKey(key, shown) {
 }
 
 export async function deletePrefix(prefix) {
+  if (!mayWrite(prefix)) {
+    throw new Error(`You lack the right to write ${keyText(prefix)}.`);
+  }
   const range = prefixRange(prefix);
   const found = await call("kv/range", { ...range, keys_only: true, limit: PREVIEW_KEYS });
   if (!found.count) {

@@ -3,7 +3,7 @@
 import { fromText, hex, parseKey, toText } from "./bytes.js";
 import { bar, fill, h, prose } from "./dom.js";
 import { button, checkbox, choice } from "./forms.js";
-import { faultOf, formatted, LANGUAGES, recognize, TEXT } from "./languages.js";
+import { faultOf, formatted, LANGUAGES, QUICK_CHARS_MAX, recognize, TEXT } from "./languages.js";
 import { loadAce, modeOf } from "./libraries.js";
 import { LineEnds } from "./line-ends.js";
 
@@ -49,6 +49,9 @@ class Editor {
   #isHex = false;
   #isLoading = false;
 
+  /** Counts the checks, so that a slow one does not overwrite what a later one has said. */
+  #checks = 0;
+
   constructor(ace, keyName, value) {
     this.#keyName = keyName;
     const hexField = checkbox("Hex", "hex");
@@ -70,6 +73,7 @@ class Editor {
 
     this.#ace = ace.edit(this.#area, OPTIONS);
     this.#ace.session.on("change", (delta) => this.#changed(delta));
+    this.#ace.on("paste", ({ text }) => this.#lineEnds.expect(text));
     // These open panels that are not shipped.
     this.#ace.commands.removeCommands(["showSettingsMenu", "openCommandPalette", "gotoline"]);
     this.#load(value, toText(value) === null || value.includes("\0"));
@@ -87,7 +91,7 @@ class Editor {
   /** The `value` as bytes, and its `faults` as sentences. */
   async read() {
     const value = this.#bytes();
-    const fault = await this.#check();
+    const fault = await this.#check(true);
     return { value, faults: fault ? [fault] : [] };
   }
 
@@ -126,6 +130,7 @@ class Editor {
       this.#load(this.#bytes(), !this.#isHex);
     } catch (error) {
       this.#hexBox.checked = this.#isHex;
+      this.#checks++;
       this.#say(error.message);
     }
   }
@@ -141,13 +146,14 @@ class Editor {
   }
 
   /** Shows and returns the fault of the text. A check that cannot be made is a fault that the user may accept. */
-  async #check() {
+  async #check(isAskedFor) {
     const text = this.#text();
+    const number = ++this.#checks;
     let fault;
     let sentence;
     try {
       const { language, mode } = await this.#languageOf(text);
-      fault = await faultOf(language, text);
+      fault = (isAskedFor || text.length <= QUICK_CHARS_MAX) && (await faultOf(language, text));
       sentence = fault && `This is not valid ${language.name}. Line ${fault.line}: ${fault.message}`;
       this.#formatButton.hidden = !language.format;
       if (this.#ace.session && this.#ace.session.getMode().$id !== mode.$id) {
@@ -156,7 +162,7 @@ class Editor {
     } catch (error) {
       sentence = `The value was not checked. ${error.message}`;
     }
-    if (this.#ace.session && text === this.#text()) {
+    if (this.#ace.session && number === this.#checks) {
       this.#ace.session.setAnnotations(fault ? [{ row: fault.line - 1, text: fault.message, type: "error" }] : []);
       this.#say(sentence);
     }
@@ -177,8 +183,12 @@ class Editor {
   /** It is one step of Undo. */
   async #format() {
     const text = this.#text();
-    if (!(await this.#check())) {
-      const result = await formatted(this.#language, text);
+    clearTimeout(this.#timer);
+    if (!(await this.#check(true))) {
+      const result = await formatted(this.#language, text).catch((error) => {
+        this.#say(error.message);
+        return text;
+      });
       if (text === this.#text() && result !== text) {
         this.#ace.setValue(result, -1);
       }

@@ -24,18 +24,37 @@ async function checkJson(text) {
   }
 }
 
-/** In the schema "failsafe" all scalars are strings, so formatting cannot change a number such as 0755 or 1.10. */
-const parseYaml = async (text) =>
-  (await library("yaml/index.js")).parseAllDocuments(text, { schema: "failsafe", prettyErrors: false });
+/**
+ * In the schema "failsafe" all scalars are strings, so formatting cannot change a number such as 0755 or 1.10. The
+ * library's own check for repeated keys takes quadratic time.
+ */
+const YAML_OPTIONS = { schema: "failsafe", prettyErrors: false, uniqueKeys: false };
 
 async function checkYaml(text) {
-  const [error] = (await parseYaml(text)).flatMap(({ errors }) => errors);
-  return error && { line: lineAt(text, error.pos[0]), message: error.message };
+  const { parseAllDocuments, visit } = await library("yaml/index.js");
+  const documents = parseAllDocuments(text, YAML_OPTIONS);
+  const errors = documents.flatMap((each) => each.errors);
+  const findRepeated = (_, { items }) => {
+    const keys = new Set();
+    for (const { key } of items.filter((item) => item.key?.source && item.key.source !== "<<")) {
+      if (keys.has(key.source)) {
+        errors.push({ pos: key.range, message: `${key.source} is set twice` });
+      }
+      keys.add(key.source);
+    }
+  };
+  documents.forEach((each) => visit(each, { Map: findRepeated }));
+  return errors[0] && { line: lineAt(text, errors[0].pos[0]), message: errors[0].message };
 }
 
 async function formatYaml(text) {
-  const documents = await parseYaml(text);
-  return documents.length ? documents.map((each) => each.toString({ lineWidth: 0 })).join("") : text;
+  if (/\{[{%]/.test(text)) {
+    throw new Error("This looks like a template, which formatting would break.");
+  }
+  const documents = (await library("yaml/index.js")).parseAllDocuments(text, YAML_OPTIONS);
+  const result = documents.length ? documents.map((each) => each.toString({ lineWidth: 0 })).join("") : text;
+  // A last line end would become a part of a block scalar.
+  return text.endsWith("\n") ? result : result.replace(/\n$/, "");
 }
 
 async function checkToml(text) {
@@ -66,6 +85,9 @@ function checkProperties(text) {
   return fault && { line: lineAt(text, fault.offset), message: fault.message };
 }
 
+/** A longer text is checked only when the user asks for a review or for formatting. */
+export const QUICK_CHARS_MAX = 100_000;
+
 export const TEXT = { name: "Text", mode: "text" };
 
 /** `key` matches the names of such keys, `start` such values. check() and format() take text with "\n" as line end. */
@@ -92,7 +114,7 @@ export const LANGUAGES = [
     name: "TOML",
     mode: "toml",
     key: /\.toml$/i,
-    start: /^\[+[\w.-]+\]+$|^[\w.-]+ *= *["[]/m,
+    start: /^\[+[\w.-]+\]+$/m,
     check: checkToml,
     format: formatToml,
   },
@@ -100,7 +122,7 @@ export const LANGUAGES = [
     name: "Properties",
     mode: "properties",
     key: /\.properties$/i,
-    start: /^([#!].*\n|\n)*[\w.-]+ *=[^=\n]/,
+    start: /^(?=[^]*=[^=\n])(?![^]*\n(?![#!\n]|$|[\w.-]+ *=))([#!\n]|[\w.-]+ *=)/,
     check: checkProperties,
     format: formatProperties,
   },
@@ -122,8 +144,8 @@ export async function recognize(key, text) {
   if (named) {
     return named;
   }
-  for (const each of LANGUAGES.filter(({ start }) => start?.test(clean(text)))) {
-    if (each.mode === "json" || !(await faultOf(each, text))) {
+  for (const each of LANGUAGES.filter(({ start }) => start?.test(clean(text.slice(0, QUICK_CHARS_MAX))))) {
+    if (each.mode === "json" || text.length > QUICK_CHARS_MAX || !(await faultOf(each, text))) {
       return each;
     }
   }

@@ -3,7 +3,7 @@
 const XML_TOKEN =
   /<!--[^]*?-->|<!\[CDATA\[[^]*?\]\]>|<\?[^]*?\?>|<!DOCTYPE[^[>]*(?:\[[^]*?\]\s*)?>|<(?:[^"'>]|"[^"]*"|'[^']*')*>|[^<]+/g;
 
-/** Takes well-formed XML. An element that has text, or xml:space, stays as it is, because its white space counts. */
+/** Takes well-formed XML. An element stays as it is if it has xml:space, or text other than indentation. */
 export function formatXml(xml) {
   const root = { children: [] };
   const path = [root];
@@ -12,7 +12,7 @@ export function formatXml(xml) {
     if (token.startsWith("</")) {
       Object.assign(path.pop(), { endTag: token, source: xml.slice(parent.index, index + token.length) });
     } else if (!token.startsWith("<") || token.startsWith("<![CDATA[")) {
-      parent.hasText ||= /[^ \t\r\n]/.test(token);
+      parent.hasText ||= /[^ \t\n]/.test(token) || !token.includes("\n");
     } else {
       const child = { startTag: token, source: token, index, children: [], hasText: token.includes("xml:space") };
       parent.children.push(child);

@@ -120,7 +120,8 @@ class View {
     this.drawing = drawing;
 
     const all = (selector) => [...this.place.querySelectorAll(selector)];
-    const nameOf = (control) => control.dataset.id ?? (control.matches("a, button") ? control.textContent : control.tagName);
+    const nameOf = (control) =>
+      control.dataset.id ?? (control.matches("a, button") ? control.textContent : control.tagName);
     const namesakes = (control) => all(FOCUSABLE).filter((each) => nameOf(each) === nameOf(control));
     const focused = document.activeElement;
     const position = namesakes(focused).indexOf(focused);

@@ -1,7 +1,7 @@
 // The review and the write of one value. The write succeeds only if the key is as the review has shown it.
 
 import { call } from "./api.js";
-import { foundBy, ifUnchanged } from "./batches.js";
+import { foundBy, ifStored, ifUnchanged } from "./batches.js";
 import { decode } from "./bytes.js";
 import { change } from "./change.js";
 import { fill, h, keyName, muted } from "./dom.js";
@@ -24,15 +24,30 @@ export async function save(title, verb, draft) {
   const blind = isBlind ? ["You may not read this key, so the console cannot tell whether this replaces a value."] : [];
   const content = [keyName(key), review, warnings([...faults, ...blind], "Save it anyway")];
 
+  // A lease of its own is kept for the next attempt only while a key may have it.
   let granted;
+  let mayBeAttached = false;
+  const release = () => {
+    if (granted && !mayBeAttached) {
+      // It ends by itself if this fails.
+      call("lease/revoke", { ID: granted }).catch(() => {});
+    }
+    [granted, mayBeAttached] = [undefined, false];
+  };
   return change(title, verb, content, async (values, job) => {
-    // A lease that stays without a key ends by itself, so its grant cannot leave the outcome in doubt.
+    // A lease without a key changes nothing, so its grant cannot leave the outcome in doubt.
     granted ??= draft.ttl && (await call("lease/grant", { TTL: draft.ttl }, job.signal)).ID;
     const lease = granted || draft.lease || seen?.lease;
-    const put = { request_put: { key: btoa(key), value: btoa(value), lease } };
-    const request = isBlind ? { success: [put] } : ifUnchanged(btoa(key), seen?.mod_revision, put);
-    const response = await job.write("kv/txn", request).catch((error) => {
-      granted = error.message.includes("lease not found") ? undefined : granted;
+    const pair = { key: btoa(key), value: btoa(value), lease };
+    const request = isBlind
+      ? { success: [{ request_put: pair }] }
+      : ifUnchanged(pair.key, seen?.mod_revision, { request_put: pair });
+    const ifMade = async () => (await ifStored([pair], job.signal))?.[0];
+    const response = await job.write("kv/txn", request, ifMade).catch((error) => {
+      mayBeAttached ||= error.isInDoubt;
+      if (!mayBeAttached || error.message.includes("lease not found")) {
+        release();
+      }
       throw error;
     });
     if (response.succeeded) {
@@ -43,8 +58,9 @@ export async function save(title, verb, draft) {
       return `Already saved, as revision ${found.mod_revision}.`;
     }
     const reason = !found ? "The key has been deleted." : seen ? "The key has changed." : "The key exists already.";
-    // The user may think for a while, so the next attempt gets a lease with its whole time.
-    [seen, granted] = [found, undefined];
+    seen = found;
+    mayBeAttached ||= found?.lease === granted;
+    release();
     fill(review, await conflict(draft, found), expiry(draft, found));
     throw new Error(reason);
   });
