@@ -26,14 +26,14 @@ record BootVersion(String text) {
     /** Returns a warning for a version on which the client bean may still work, and throws for an older one. */
     Optional<String> check() {
         if (major() < SUPPORTED - 1) {
-            throw new IllegalStateException(
-                    unsupported("Upgrade Spring Boot, or use dev.cairn:cairn-client without the starter."));
+            throw new SetupException(
+                    unsupported(), "Upgrade Spring Boot, or use dev.cairn:cairn-client without the starter.");
         }
         if (major() == SUPPORTED) {
             return Optional.empty();
         }
-        return Optional.of(unsupported(
-                major() < SUPPORTED
+        return Optional.of(unsupported() + " "
+                + (major() < SUPPORTED
                         ? "The health indicator etcd is missing there. Upgrade Spring Boot."
                         : "Some of its beans may be missing. Upgrade the starter."));
     }
@@ -41,8 +41,9 @@ record BootVersion(String text) {
     /** The start must fail. Without the bean, an application might fall back to locks that exclude no other process. */
     void requireLockRegistry() {
         if (major() < SUPPORTED) {
-            throw new IllegalStateException(unsupported(
-                    "Its LockRegistry cannot work there. Upgrade Spring Boot, or declare a LockRegistry bean."));
+            throw new SetupException(
+                    unsupported() + " Its LockRegistry cannot work there.",
+                    "Upgrade Spring Boot, or declare a LockRegistry bean.");
         }
     }
 
@@ -50,9 +51,9 @@ record BootVersion(String text) {
         return text.matches("\\d{1,4}\\..*") ? Integer.parseInt(text.substring(0, text.indexOf('.'))) : SUPPORTED;
     }
 
-    private String unsupported(String advice) {
+    private String unsupported() {
         return "cairn-spring-boot-starter supports Spring Boot " + SUPPORTED + ", but this application has Spring Boot "
-                + text + ". " + advice;
+                + text + ".";
     }
 
     /** This condition matches or throws. It names a phase so that Spring evaluates it only once. */

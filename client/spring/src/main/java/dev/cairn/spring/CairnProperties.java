@@ -44,6 +44,7 @@ record CairnProperties(
         @Nullable String lockPrefix) {
 
     CairnProperties {
+        node = node != null && node.isEnabled() ? node : null;
         keyPrefix = emptyToNull(keyPrefix);
         user = emptyToNull(user);
         password = emptyToNull(password);
@@ -130,6 +131,7 @@ record CairnProperties(
 
     /** The settings of an embedded member. */
     record Node(
+            @Nullable Boolean enabled,
             @Nullable String name,
             @Nullable String dataDirectory,
             @Nullable String cluster,
@@ -141,6 +143,11 @@ record CairnProperties(
             name = emptyToNull(name);
             dataDirectory = emptyToNull(dataDirectory);
             cluster = emptyToNull(cluster);
+        }
+
+        /** Spring cannot remove a property, so a profile or a test switches these settings off as a whole. */
+        boolean isEnabled() {
+            return !Boolean.FALSE.equals(enabled);
         }
     }
 

@@ -51,13 +51,14 @@ final class NodeConfiguration {
         return node::addFailureListener;
     }
 
-    /** Matches if any property of {@code cairn.node} is set. */
+    /** Matches if any property of {@code cairn.node} is set, and the node is not disabled. */
     static final class NodeIsConfigured implements Condition {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
             return Binder.get(context.getEnvironment())
                     .bind("cairn.node", CairnProperties.Node.class)
-                    .isBound();
+                    .map(CairnProperties.Node::isEnabled)
+                    .orElse(false);
         }
     }
 }

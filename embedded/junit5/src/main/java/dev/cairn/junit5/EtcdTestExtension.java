@@ -16,9 +16,6 @@ final class EtcdTestExtension implements ParameterResolver, BeforeAllCallback, A
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(EtcdTestExtension.class);
 
-    /** Spring reads it before any of its hooks for tests run, if the application imports its configuration from etcd. */
-    private static final String SPRING_ENDPOINTS = "cairn.endpoints";
-
     /** A test of Spring has one application for its class, and so one cluster. */
     @Override
     public void beforeAll(ExtensionContext context) {
@@ -26,10 +23,16 @@ final class EtcdTestExtension implements ParameterResolver, BeforeAllCallback, A
             String endpoints = loan(context).etcd().clientUris().stream()
                     .map(URI::toString)
                     .collect(Collectors.joining(","));
-            String before = System.setProperty(SPRING_ENDPOINTS, endpoints);
-            ClosedWithContext undo = () -> System.getProperties().compute(SPRING_ENDPOINTS, (name, value) -> before);
-            context.getStore(NAMESPACE).put(SPRING_ENDPOINTS, undo);
+            setForSpring(context, "cairn.endpoints", endpoints);
+            setForSpring(context, "cairn.node.enabled", "false");
         }
+    }
+
+    /** Spring imports its configuration from etcd before any of its hooks for tests run, so only this is early enough. */
+    private static void setForSpring(ExtensionContext context, String property, String value) {
+        String before = System.setProperty(property, value);
+        ClosedWithContext undo = () -> System.getProperties().compute(property, (name, current) -> before);
+        context.getStore(NAMESPACE).put(property, undo);
     }
 
     private static boolean isSpringTest(Class<?> test) {
