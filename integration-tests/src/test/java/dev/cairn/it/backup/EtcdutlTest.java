@@ -137,7 +137,9 @@ class EtcdutlTest {
         Command.Result real = real(arguments.toArray(String[]::new));
         assertThat(ours.out()).as("%s of %s", arguments, file).isEqualTo(real.out());
         // Cairn adds a line that says what would be accepted.
-        assertThat(ours.err().replaceFirst("Hint: .*\n", "")).as("%s of %s", arguments, file).isEqualTo(real.err());
+        assertThat(ours.err().replaceFirst("Hint: .*\n", ""))
+                .as("%s of %s", arguments, file)
+                .isEqualTo(real.err());
         assertThat(ours.exit()).isEqualTo(real.exit());
         Files.delete(copy);
     }

@@ -93,7 +93,18 @@ public final class Browser implements AutoCloseable {
         String store = "sql:" + Files.createDirectories(downloads.resolve(HOME).resolve(".pki/nssdb"));
         String bundle = downloads.resolve("client.p12").toString();
         for (List<String> command : List.of(
-                List.of("openssl", "pkcs12", "-export", "-passout", "pass:", "-in", certificate.toString(), "-inkey", key.toString(), "-out", bundle),
+                List.of(
+                        "openssl",
+                        "pkcs12",
+                        "-export",
+                        "-passout",
+                        "pass:",
+                        "-in",
+                        certificate.toString(),
+                        "-inkey",
+                        key.toString(),
+                        "-out",
+                        bundle),
                 List.of("certutil", "-N", "--empty-password", "-d", store),
                 List.of("pk12util", "-i", bundle, "-W", "", "-d", store))) {
             Command.run(command, LIMIT).success();
@@ -134,7 +145,8 @@ public final class Browser implements AutoCloseable {
     /** Replaces the text of the editor, as by pasting. */
     Browser edit(String text) {
         clickAt("//div[contains(@class, 'ace_scroller')]");
-        devTools("Input.dispatchKeyEvent", Map.of("type", "rawKeyDown", "modifiers", 2, "windowsVirtualKeyCode", (int) 'A'));
+        devTools("Input.dispatchKeyEvent", Map.of("type", "rawKeyDown", "modifiers", 2, "windowsVirtualKeyCode", (int)
+                'A'));
         evaluate("(() => { const clipboardData = new DataTransfer(); clipboardData.setData('text/plain', "
                 + new Gson().toJson(text)
                 + "); document.activeElement.dispatchEvent(new ClipboardEvent('paste', {clipboardData})); })()");

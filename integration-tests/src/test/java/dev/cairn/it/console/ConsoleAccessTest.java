@@ -44,7 +44,8 @@ class ConsoleAccessTest {
         String origin = "https://127.0.0.1:" + Ports.next();
 
         try (Browser browser = Browser.withCertificate(directory, certificate, key);
-                ServerProcess server = ServerProcess.prepare(Programs.ours(), directory).reserve()) {
+                ServerProcess server =
+                        ServerProcess.prepare(Programs.ours(), directory).reserve()) {
             server.withFlags(
                             "--console=read",
                             "--listen-client-urls=" + origin + "," + server.clientUrl(),
@@ -66,7 +67,8 @@ class ConsoleAccessTest {
         assumeTrue(Files.isExecutable(NGINX), "the package nginx is not installed");
         int port = Ports.next();
         try (Browser browser = new Browser(directory);
-                ServerProcess server = ServerProcess.start(Programs.ours(), directory, "--console=write", "--bcrypt-cost=4")) {
+                ServerProcess server =
+                        ServerProcess.start(Programs.ours(), directory, "--console=write", "--bcrypt-cost=4")) {
             ctl(
                     server,
                     "put /app/color green",
@@ -84,7 +86,8 @@ class ConsoleAccessTest {
             assertThat(server.page("/")).as("for clients other than browsers").contains("404 page not found");
             Command nginx = startNginx(port, server);
             try {
-                logIn(browser.open("http://127.0.0.1:" + port + "/etcd/"), "bob").sees("may neither read nor write");
+                logIn(browser.open("http://127.0.0.1:" + port + "/etcd/"), "bob")
+                        .sees("may neither read nor write");
                 logIn(browser.click("Log out"), "ada");
                 usesTheRightsOfARole(browser, server);
                 outlivesTheLogin(browser, server);
@@ -114,7 +117,13 @@ class ConsoleAccessTest {
 
     /** A new password ends the user's tokens, as their expiry does. */
     private static void outlivesTheLogin(Browser browser, ServerProcess server) {
-        browser.click("Keys").click("m up to p").click("m2").sees("two").click("Edit").edit("kept").click("Review");
+        browser.click("Keys")
+                .click("m up to p")
+                .click("m2")
+                .sees("two")
+                .click("Edit")
+                .edit("kept")
+                .click("Review");
         endLogin(server);
         logIn(browser.click("Save"), "ada").sees("Saved as revision", "kept");
 

@@ -48,7 +48,8 @@ class ConsoleChangesTest extends ProxiedConsole {
     void shouldStopAnImportAndContinueIt() throws IOException {
         proxy.inject(HOLD_RESPONSE, WRITE, 1);
         review(pairs("/stop/", 400)).click("Import").sees("50 of 400").click("Cancel");
-        browser.sees("Outcome unknown", "50 keys written, 50 unknown, 300 not written").picture("stopped");
+        browser.sees("Outcome unknown", "50 keys written, 50 unknown, 300 not written")
+                .picture("stopped");
         proxy.heal();
         assertThat(site.values("/stop/")).hasSize(100);
 
@@ -60,7 +61,10 @@ class ConsoleChangesTest extends ProxiedConsole {
     void shouldNameRefusedKeysAndCountOwnWritesAsWritten() throws IOException {
         Map<String, String> pairs = pairs("/quota/", 80);
         pairs.put("/quota/0-large", "x".repeat(1_700_000));
-        open("#usage?prefix=/quota/").click("New quota").type("max_keys", "60" + Browser.ENTER).sees("0 of 60");
+        open("#usage?prefix=/quota/")
+                .click("New quota")
+                .type("max_keys", "60" + Browser.ENTER)
+                .sees("0 of 60");
 
         review(pairs)
                 .click("Import")
@@ -107,7 +111,9 @@ class ConsoleChangesTest extends ProxiedConsole {
         site.put("/conflict", "replicas=1");
         open("#keys?key=/conflict").click("Edit").edit("replicas=2").click("Review");
         site.put("/conflict", "replicas=3");
-        browser.click("Save").sees("Not done", "Yours", "- replicas=3", "+ replicas=2").picture("conflict");
+        browser.click("Save")
+                .sees("Not done", "Yours", "- replicas=3", "+ replicas=2")
+                .picture("conflict");
         browser.click("Save");
         site.put("/conflict", "replicas=4");
         browser.click("Save mine on top of it").click("Save").sees("- replicas=4");
@@ -150,7 +156,12 @@ class ConsoleChangesTest extends ProxiedConsole {
     @Test
     void shouldAskBeforeItDiscardsTypedText() {
         site.put("/typed", "old");
-        open("#cluster").click("Keys").click("typed").click("Edit").sees("Language").back();
+        open("#cluster")
+                .click("Keys")
+                .click("typed")
+                .click("Edit")
+                .sees("Language")
+                .back();
         browser.seesNo("Language").click("typed").click("Edit").edit("much typing");
         browser.press(Browser.ESCAPE.repeat(4)).sees("Discard what you have typed?", "much typing");
         browser.click("Keep editing").back().sees("Finish or cancel this", "much typing");
@@ -160,13 +171,26 @@ class ConsoleChangesTest extends ProxiedConsole {
     @Test
     void shouldTakeKeysAsTyped() {
         String key = "/u/https%3A%2F%2Fx";
-        open("#keys").click("New key").type("key", key).edit("plain").click("Review").click("Create");
+        open("#keys")
+                .click("New key")
+                .type("key", key)
+                .edit("plain")
+                .click("Review")
+                .click("Create");
         browser.sees("version 1", "https%3A%2F%2Fx");
         assertThat(site.ctl("get --print-value-only " + key).strip()).isEqualTo("plain");
         browser.type("search", "%3A%2F" + Browser.ENTER).sees(key, "searched.").seesNo("Delete prefix");
 
-        open("#keys").click("New key").type("key", "/u/%FF").click("%XX is a byte").edit("escaped");
-        browser.type("ttl", "900").click("Review").sees("after 900 s").click("Create").sees("lease", "version 1");
+        open("#keys")
+                .click("New key")
+                .type("key", "/u/%FF")
+                .click("%XX is a byte")
+                .edit("escaped");
+        browser.type("ttl", "900")
+                .click("Review")
+                .sees("after 900 s")
+                .click("Create")
+                .sees("lease", "version 1");
         assertThat(site.values("/u/%FF")).containsExactly("escaped");
     }
 
@@ -176,7 +200,10 @@ class ConsoleChangesTest extends ProxiedConsole {
         site.put("/tree/b/kept", "1");
         open("#keys").click("Delete prefix").sees("Open the folder");
         browser.click("tree/").click("a/").sees("1199", "Open folder: /tree/a/");
-        browser.pointAt("//button[span='a/']").clickAt("//button[@title='New key in /tree/a/']").sees("Language").press("z");
+        browser.pointAt("//button[span='a/']")
+                .clickAt("//button[@title='New key in /tree/a/']")
+                .sees("Language")
+                .press("z");
         browser.click("Review").click("Create").sees("version 1");
         browser.clickAt("//a[@aria-current][span='z']");
 
@@ -199,9 +226,17 @@ class ConsoleChangesTest extends ProxiedConsole {
     @Test
     void shouldChangeAQuotaInPlace() {
         site.utl("quota set /limit/ --max-keys=5");
-        open("#usage?prefix=/limit/").click("New quota").type("max_keys", "9" + Browser.ENTER).sees("has a quota");
-        browser.click("Cancel").click("Discard").clickAt("//tr[td='/limit/']//button").sees("Change quota");
-        assertThat(browser.evaluate("document.querySelectorAll('dialog [name=prefix]').length").getAsInt()).isZero();
+        open("#usage?prefix=/limit/")
+                .click("New quota")
+                .type("max_keys", "9" + Browser.ENTER)
+                .sees("has a quota");
+        browser.click("Cancel")
+                .click("Discard")
+                .clickAt("//tr[td='/limit/']//button")
+                .sees("Change quota");
+        assertThat(browser.evaluate("document.querySelectorAll('dialog [name=prefix]').length")
+                        .getAsInt())
+                .isZero();
         browser.type("max_keys", "6" + Browser.ENTER).sees("0 of 6").seesNo("0 of 5");
     }
 }

@@ -54,7 +54,9 @@ class ConsoleClusterTest {
         browser.open(console(cluster, 0))
                 .sees("3 of 3 members up", "(this)", "leader", "follower", "etcd", "Cairn", "good")
                 .picture("cluster");
-        assertThat(browser.evaluate("[...document.querySelectorAll('.scroll')].some(e => e.scrollWidth > e.clientWidth)").getAsBoolean())
+        assertThat(browser.evaluate(
+                                "[...document.querySelectorAll('.scroll')].some(e => e.scrollWidth > e.clientWidth)")
+                        .getAsBoolean())
                 .as("a table is wider than the page")
                 .isFalse();
         assertThat(browser.clickAt("//td//a")
@@ -70,7 +72,10 @@ class ConsoleClusterTest {
         } finally {
             watcher.kill();
         }
-        browser.click("Metrics").sees("p99 / p50").seesPattern("(?s)Heap.*default [\\d.]+ MB.*Collector pauses.*Store").picture("metrics");
+        browser.click("Metrics")
+                .sees("p99 / p50")
+                .seesPattern("(?s)Heap.*default [\\d.]+ MB.*Collector pauses.*Store")
+                .picture("metrics");
         browser.pointAt("//figure/*[name()='svg']").seesPattern("at \\d\\d:\\d\\d:\\d\\d");
     }
 

@@ -31,11 +31,16 @@ class ConsoleEditorTest extends ProxiedConsole {
         for (Sample sample : SAMPLES) {
             String key = "/" + sample.language();
             site.put(key, sample.formatted());
-            browser.click(sample.language()).seesPattern(key + "\\s+Revision").clickAt("//pre//span[contains(@class, 'ace_')]");
+            browser.click(sample.language())
+                    .seesPattern(key + "\\s+Revision")
+                    .clickAt("//pre//span[contains(@class, 'ace_')]");
             browser.click("Edit").edit(sample.broken()).sees("not valid " + sample.language() + ". Line 2");
             browser.picture("editor-" + sample.language());
             browser.edit(sample.compact()).click("Format").seesNo("not valid");
-            browser.click("Review").sees("The values are the same").click("Save").sees("version 2");
+            browser.click("Review")
+                    .sees("The values are the same")
+                    .click("Save")
+                    .sees("version 2");
             assertThat(site.values(key)).containsExactly(sample.formatted());
         }
     }

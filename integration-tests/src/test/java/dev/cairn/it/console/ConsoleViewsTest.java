@@ -86,7 +86,10 @@ class ConsoleViewsTest extends ProxiedConsole {
     void shouldMoveThroughTheTreeWithArrowKeys() {
         site.put("/arrows/a/x", "found");
         site.put("/arrows/b", "2");
-        open("#keys?prefix=/arrows/").click("b").press(Browser.UP + Browser.RIGHT).sees("Open folder: /arrows/a/");
+        open("#keys?prefix=/arrows/")
+                .click("b")
+                .press(Browser.UP + Browser.RIGHT)
+                .sees("Open folder: /arrows/a/");
         browser.seesPattern("x\\s+5 B").press(Browser.RIGHT + Browser.ENTER).sees("found");
         browser.press(Browser.LEFT + Browser.LEFT).seesNo("5 B\nb").press(Browser.DOWN);
         assertThat(browser.focused()).startsWith("b");

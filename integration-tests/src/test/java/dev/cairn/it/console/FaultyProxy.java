@@ -83,9 +83,8 @@ final class FaultyProxy implements AutoCloseable {
             byte[] body = exchange.getRequestBody().readAllBytes();
             Rule current = rule;
             String text = exchange.getRequestURI() + new String(body, StandardCharsets.UTF_8);
-            Fault fault = text.contains(current.text()) && current.spared().getAndDecrement() <= 0
-                    ? current.fault()
-                    : null;
+            Fault fault =
+                    text.contains(current.text()) && current.spared().getAndDecrement() <= 0 ? current.fault() : null;
             if (fault == Fault.LOSE_REQUEST) {
                 throw new IOException("injected");
             }

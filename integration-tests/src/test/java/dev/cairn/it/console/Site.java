@@ -1,12 +1,12 @@
 package dev.cairn.it.console;
 
-import dev.cairn.it.process.Command;
 import static dev.cairn.it.kit.KvRequests.putOf;
 import static dev.cairn.it.kit.KvRequests.txnOf;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dev.cairn.it.kit.StubClient;
+import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.KeyRange;
@@ -90,7 +90,8 @@ final class Site implements AutoCloseable {
     }
 
     void utl(String arguments) {
-        Command.etcdutl((arguments + " --endpoints=" + server.clientUrl()).split(" ")).success();
+        Command.etcdutl((arguments + " --endpoints=" + server.clientUrl()).split(" "))
+                .success();
     }
 
     /** A pod as Kubernetes stores it. */

@@ -6,20 +6,16 @@ import java.nio.file.Path;
 
 /** Finds the manual on this machine. Stateless. */
 public final class Manual {
-    private static final Path OF_PACKAGES = Path.of("/usr/share/doc/cairn");
-
     private Manual() {}
 
-    /** A sentence for help texts. An archive and a checkout have the manual in a directory above the classes. */
+    /** A sentence for help texts. Archives, packages and checkouts have the manual in a directory above the classes. */
     public static String sentence() {
         for (Path above = classes(); above != null; above = above.getParent()) {
             if (Files.exists(above.resolve("docs/operate/runbooks.md"))) {
                 return "The manual begins at " + above.resolve("docs/README.md");
             }
         }
-        return Files.isDirectory(OF_PACKAGES)
-                ? "The manual is in " + OF_PACKAGES
-                : "The manual begins at docs/README.md in Cairn's archive";
+        return "The manual begins at docs/README.md in Cairn's archive";
     }
 
     private static Path classes() {
