@@ -48,14 +48,7 @@ class LimitsReferenceTest {
                 alone("users, roles and permissions, MiB", MemoryUse.USERS, MIB),
                 alone("requests in flight, MiB", MemoryUse.REQUESTS, MIB),
                 alone("responses in flight, MiB", MemoryUse.RESPONSES, MIB),
-                row("highest `--max-request-bytes`, MiB", plan -> MemoryCap.REQUEST.of(plan.heapBytes()) / MIB),
-                row(
-                        "reserved for requests, MiB",
-                        plan -> plan.account(MemoryUse.REQUESTS).reserve() / MIB),
-                row(
-                        "reserved for responses, MiB",
-                        plan -> plan.account(MemoryUse.RESPONSES).reserve() / MIB),
-                row("pool, MiB", plan -> plan.poolBytes() / MIB));
+                row("highest `--max-request-bytes`, MiB", plan -> MemoryCap.REQUEST.of(plan.heapBytes()) / MIB));
         List<String> titles = List.of("memory of the member", "256 MiB", "512 MiB", "1 GiB", "4 GiB");
         new ReferencePage("limits.md").verify("what fits", ReferencePage.table(titles, rows));
     }
