@@ -21,8 +21,6 @@ contents:
   - {src: /usr/lib/cairn/bin/etcdutl, dst: /usr/bin/etcdutl, type: symlink}
   - {src: etcd.service, dst: /usr/lib/systemd/system/etcd.service}
   - {src: manual, dst: /usr/share/doc/cairn, type: tree}
-  # Messages name the pages of the manual by their path in the distribution.
-  - {src: /usr/share/doc/cairn/docs, dst: /usr/lib/cairn/docs, type: symlink}
   # Minimal systems leave out /usr/share/doc, so these are copies.
   - {dst: /usr/share/cairn, type: dir}
   - {src: manual/deploy/systemd/etcd.default, dst: /usr/share/cairn/etcd.default}
