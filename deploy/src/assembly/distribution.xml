@@ -24,6 +24,14 @@
       <directory>${project.basedir}/src/legal</directory>
       <outputDirectory>legal</outputDirectory>
     </fileSet>
+    <!-- Those of the console's editor. -->
+    <fileSet>
+      <directory>${project.basedir}/../server/console/target/libraries</directory>
+      <outputDirectory>legal/cairn-console</outputDirectory>
+      <includes>
+        <include>*/LICENSE</include>
+      </includes>
+    </fileSet>
     <fileSet>
       <directory>${project.basedir}/..</directory>
       <outputDirectory>.</outputDirectory>
