@@ -55,7 +55,10 @@ public final class Browser implements AutoCloseable {
     public Browser(Path downloads) {
         assumeTrue(Files.isExecutable(DRIVER), "the packages chromium and chromium-driver are not installed");
         this.downloads = downloads;
-        driver = Command.start(List.of(DRIVER.toString(), "--port=0"), Map.of("HOME", downloads.resolve(HOME).toString()), downloads);
+        driver = Command.start(
+                List.of(DRIVER.toString(), "--port=0"),
+                Map.of("HOME", downloads.resolve(HOME).toString()),
+                downloads);
         base = "http://127.0.0.1:"
                 + driver.awaitLines(4, LIMIT).replaceFirst("(?s).*successfully on port (\\d+).*", "$1") + "/session";
         List<String> arguments = List.of(
@@ -129,7 +132,13 @@ public final class Browser implements AutoCloseable {
     Browser clickAt(String path) {
         return retry(() -> {
             // WebDriver takes an element below the header, which stays at the top, for visible.
-            post("/execute/sync", Map.of("script", "arguments[0].scrollIntoView({block: 'nearest'})", "args", List.of(element(path))));
+            post(
+                    "/execute/sync",
+                    Map.of(
+                            "script",
+                            "arguments[0].scrollIntoView({block: 'nearest'})",
+                            "args",
+                            List.of(element(path))));
             post(find(path) + "/click", Map.of());
         });
     }

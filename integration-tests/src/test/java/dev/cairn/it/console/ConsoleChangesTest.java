@@ -1,11 +1,11 @@
 package dev.cairn.it.console;
 
-import static org.awaitility.Awaitility.await;
 import static dev.cairn.it.console.FaultyProxy.Fault.HOLD_RESPONSE;
 import static dev.cairn.it.console.FaultyProxy.Fault.LOSE_REQUEST;
 import static dev.cairn.it.console.FaultyProxy.Fault.LOSE_RESPONSE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.gson.Gson;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package dev.cairn.it.console;
 
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import static dev.cairn.it.console.FaultyProxy.Fault.LOSE_REQUEST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The editor of values, with the libraries that the member serves. */
@@ -52,12 +52,18 @@ class ConsoleEditorTest extends ProxiedConsole {
         site.put("/other/redis.conf", "a=b%0Afoo bar%0A");
         open("#keys?key=/other/redis.conf").click("Edit").sees("Language").seesNo("Format");
         site.put("/other/app.env", "HOST=\"db\"%0APORT=5432%0A");
-        open("#keys?key=/other/app.env").click("Edit").click("Format").click("Review").sees("The values are the same");
+        open("#keys?key=/other/app.env")
+                .click("Edit")
+                .click("Format")
+                .click("Review")
+                .sees("The values are the same");
     }
 
     @Test
     void shouldCheckLargeYamlAtTheReview() {
-        String lines = IntStream.range(0, 30_000).mapToObj(i -> "key" + i + ": value%0A").collect(Collectors.joining());
+        String lines = IntStream.range(0, 30_000)
+                .mapToObj(i -> "key" + i + ": value%0A")
+                .collect(Collectors.joining());
         site.put("/other/large.yaml", lines + "key7: again%0A");
         open("#keys?key=/other/large.yaml").click("Edit").click("Review").sees("Line 30001: key7 is set twice");
     }

@@ -94,10 +94,13 @@ public final class EtcdView {
                 }
             }
         };
-        visit(view.txn(), tables, () -> visitRevisions(view, (revision, record) -> {
-            crc.update(revision, record);
-            view.scanned();
-        }));
+        visit(
+                view.txn(),
+                tables,
+                () -> visitRevisions(view, (revision, record) -> {
+                    crc.update(revision, record);
+                    view.scanned();
+                }));
         return crc.value();
     }
 }

@@ -1,8 +1,5 @@
 package dev.cairn.mvcc.compaction;
 
-import java.util.concurrent.CancellationException;
-import dev.cairn.mvcc.StoreLimits;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.BucketVisitor;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.StoreLimits;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -22,6 +20,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,7 +65,9 @@ class HashHistoryTest {
     void shouldEndAtASliceAndGiveTheSameDigestInSlices() throws Exception {
         try (MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()))) {
             for (int i = 1; i <= 3 * StoreLimits.DEFAULT.sliceEntries(); i++) {
-                store.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + i)).build());
+                store.put(PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k" + i))
+                        .build());
                 store.applied(i, 1);
             }
             Runnable leave = () -> {

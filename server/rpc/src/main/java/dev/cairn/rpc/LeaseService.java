@@ -188,7 +188,8 @@ public final class LeaseService {
             KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, 1));
             FailPoint.BEFORE_LOOKUP_WHEN_LEASE_TIME_TO_LIVE.hit();
             try {
-                LeaseTimeToLiveResponse.Builder response = TimeToLives.lookUp(lessor, request, () -> Calls.endIfCancelled(call));
+                LeaseTimeToLiveResponse.Builder response =
+                        TimeToLives.lookUp(lessor, request, () -> Calls.endIfCancelled(call));
                 if (response != null) {
                     answer(who, response, memory);
                 } else {

@@ -50,8 +50,7 @@ public final class TimeToLives {
             check.run();
         };
         TimeToLive left = lessor.timeToLive(request.getID(), System.nanoTime());
-        List<ByteString> keys =
-                request.getKeys() ? lessor.attachedKeys(request.getID(), endSlice) : List.of();
+        List<ByteString> keys = request.getKeys() ? lessor.attachedKeys(request.getID(), endSlice) : List.of();
         return keys == null
                 ? null
                 : LeaseTimeToLiveResponse.newBuilder()
