@@ -27,6 +27,6 @@ final class FormerFlags {
         return Optional.ofNullable(GATES.get(rest))
                 .map(gate -> "feature-gates=" + gate.gateName() + "=true")
                 .or(() -> Optional.ofNullable(Options.byName(rest)).map(option -> option.name))
-                .map(flag -> "etcd 3.7 has replaced it by --" + flag);
+                .map(flag -> "replaced by --" + flag + " in etcd 3.7");
     }
 }
