@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The rates, latencies, errors and sizes of the last hour. One thread observes; any thread reads. Samples end at multiples of
- * {@link #INTERVAL} on the wall clock, so that those of all members line up.
+ * The rates, latencies, errors and sizes of the last hour. One thread observes; any thread reads. Samples end at
+ * multiples of {@link #INTERVAL} on the wall clock, so that those of all members line up.
  */
 public final class MetricsHistory {
     private static final Duration INTERVAL = Duration.ofSeconds(5);
