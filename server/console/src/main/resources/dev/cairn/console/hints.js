@@ -2,7 +2,7 @@
 
 import { decode, keyText, prefixOf } from "./bytes.js";
 import { ask } from "./dialog.js";
-import { bar, data, h, keyLink, keyName, link, muted, table } from "./dom.js";
+import { data, h, keyLink, keyName, link, muted, table } from "./dom.js";
 import { writable } from "./settings.js";
 import { granted, isRoot, userName } from "./user.js";
 
@@ -55,12 +55,12 @@ export function rights(view) {
     const [start, end] = [decode(permission.key), decode(permission.range_end)];
     return end ? link("keys", { start: keyText(start), end: keyText(end) }, keysOf(permission)) : keyLink(start);
   };
-  const list = (label, items) => [label, items.length ? items.map((item) => h("span", {}, item)) : "no key"];
+  const list = (label, items) =>
+    h("div", {}, h("b", {}, label), " ", items.length ? items.map((item, i) => [i > 0 && ", ", item]) : "no key");
   return (
-    !isRoot() &&
-    bar(
-      list(h("b", {}, "You may read"), granted("READ").map(readable)),
-      list(h("b", {}, "You may write"), granted("WRITE").map(keysOf)),
-    )
+    !isRoot() && [
+      list("You may read", granted("READ").map(readable)),
+      list("You may write", granted("WRITE").map(keysOf)),
+    ]
   );
 }

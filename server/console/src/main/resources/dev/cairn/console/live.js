@@ -121,7 +121,8 @@ class View {
 
     const all = (selector) => [...this.place.querySelectorAll(selector)];
     const nameOf = (control) =>
-      control.dataset.id ?? (control.matches("a, button") ? control.textContent : control.tagName);
+      control.dataset.id ??
+      (control.matches("a, button") ? control.textContent : control.tagName + (control.name ?? ""));
     const namesakes = (control) => all(FOCUSABLE).filter((each) => nameOf(each) === nameOf(control));
     const focused = document.activeElement;
     const position = namesakes(focused).indexOf(focused);
