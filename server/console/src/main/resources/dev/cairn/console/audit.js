@@ -50,9 +50,9 @@ function row(line) {
   return [
     time(Date.parse(line.time)),
     data(line.user ?? line.certificate ?? "–"),
-    `${line.address ?? ""} ${line.via}`,
+    [h("div", {}, line.address), h("small", {}, line.via)],
     line.call,
-    what.filter(Boolean).map((each) => h("div", {}, each)),
+    what.filter(Boolean).map((each) => h("div", { className: "narrow" }, each)),
     line.revision,
     isSuccess(line) ? badge("good", line.outcome) : h("span", { className: "error" }, prose(line.outcome)),
   ];
