@@ -15,7 +15,7 @@ export const UNKNOWN = "Outcome unknown";
 /** A write cannot be called back, so Cancel waits this long for its answer. */
 const GRACE_MILLIS = 3000;
 
-/** One attempt at a change. It is the only code that sends writes. */
+/** One attempt at a change. It sends every write on which the outcome depends. */
 class Job {
   hasSent = false;
   isInDoubt = false;
@@ -46,16 +46,19 @@ class Job {
     this.signal.throwIfAborted();
     this.hasSent = true;
     try {
-      return await call(path, request, this.#givingUp.signal).catch(async (error) => {
-        if (!error.isFull || !ifMade) {
-          throw error;
-        }
-        return (
-          (await ifMade().catch(() => Promise.reject(error))) ||
-          Promise.reject(Object.assign(error, { isRefusal: true }))
-        );
-      });
+      return await call(path, request, this.#givingUp.signal);
     } catch (error) {
+      if (error.isFull && ifMade) {
+        try {
+          const response = await ifMade();
+          if (response) {
+            return response;
+          }
+          error.isRefusal = true;
+        } catch {
+          // Without the read, the write stays in doubt.
+        }
+      }
       this.isInDoubt ||= !error.isRefusal;
       throw Object.assign(error, { isInDoubt: !error.isRefusal });
     }

@@ -76,6 +76,16 @@ export function meter(value = 0, max = 0, label, className) {
   return h("progress", { value: Math.min(1, share), ariaLabel: label, className });
 }
 
+/** The links to the previous and the next page of a view, whose parameter `from` is the index of the first item. */
+export function pager(view, parameters, pageSize, total) {
+  const from = Number(parameters.from ?? 0);
+  const page = (first, label) => link(view, { ...parameters, from: first }, label);
+  return bar(
+    from > 0 && page(Math.max(0, from - pageSize), "Previous"),
+    from + pageSize < total && page(from + pageSize, "Next"),
+  );
+}
+
 /** The first of some keys in Base64. */
 export const keyList = (keys, total = keys.length) =>
   h(

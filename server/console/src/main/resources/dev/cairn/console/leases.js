@@ -3,7 +3,7 @@
 import { call } from "./api.js";
 import { decode, parseKey } from "./bytes.js";
 import { guardedChange } from "./change.js";
-import { bar, card, h, keyLink, keyList, link, meter, muted, table } from "./dom.js";
+import { card, h, keyLink, keyList, link, meter, muted, pager, table } from "./dom.js";
 import { count, counted, hexId } from "./format.js";
 import { button, filter, keyFields } from "./forms.js";
 import { rights } from "./hints.js";
@@ -25,18 +25,16 @@ export function show(parameters, signal) {
   const prefix = prefixIn(parameters);
   const text = parseKey(parameters.search ?? "");
   const from = Number(parameters.from ?? 0);
-  const end = from + PAGE_LEASES;
-  const page = (first, label) => link("leases", { ...parameters, from: first }, label);
   const load = async () => {
     const { ids, next } = await find(prefix, text, signal);
-    return { ids: ids.slice(from, end), total: ids.length, next };
+    return { ids: ids.slice(from, from + PAGE_LEASES), total: ids.length, next };
   };
   const draw = ({ ids, total, next }, drawing) =>
     card(
       counted(total, "lease"),
       stoppedBefore(next),
       leaseTable(ids, KEYS_IN_LIST, drawing),
-      bar(from > 0 && page(Math.max(0, from - PAGE_LEASES), "Previous"), end < total && page(end, "Next")),
+      pager("leases", parameters, PAGE_LEASES, total),
     );
   const fields = keyFields(
     ["Prefix", "prefix", prefix],

@@ -2,7 +2,7 @@
 
 import { call } from "./api.js";
 import { decode, parseKey, prefixRange } from "./bytes.js";
-import { badge, bar, card, data, h, keyLink, keyName, link, muted, table } from "./dom.js";
+import { badge, card, data, h, keyLink, keyName, link, muted, pager, table } from "./dom.js";
 import { count, counted, hexId } from "./format.js";
 import { filter, keyFields } from "./forms.js";
 import { rights } from "./hints.js";
@@ -39,20 +39,18 @@ export function show(parameters, signal) {
   const prefix = prefixIn(parameters);
   const text = parseKey(parameters.search ?? "");
   const from = Number(parameters.from ?? 0);
-  const page = (first, label) => link("locks", { ...parameters, from: first }, label);
   const load = async () => {
     const { entries, next } = await searchLeased(prefix, text, signal);
     const names = new Set(entries.map(({ key, lease }) => lockOf(decode(key), lease)));
     return { names: [...names].filter((name) => name?.startsWith(prefix)), next };
   };
   const draw = ({ names, next }, drawing) => {
-    const end = from + PAGE_LOCKS;
-    const queues = () => Promise.all(names.slice(from, end).map((name) => contenders(name, drawing)));
+    const queues = () => Promise.all(names.slice(from, from + PAGE_LOCKS).map((name) => contenders(name, drawing)));
     return [
       stoppedBefore(next),
       names.length === 0 && card(null, muted("Nobody holds a lock or campaigns in an election here.")),
       live(drawing, CONTENDERS_MILLIS, queues, (all) => all.map(describe)),
-      bar(from > 0 && page(Math.max(0, from - PAGE_LOCKS), "Previous"), end < names.length && page(end, "Next")),
+      pager("locks", parameters, PAGE_LOCKS, names.length),
     ];
   };
   return [
