@@ -47,6 +47,10 @@ func ranges() {
 		p.read("sort by value, limit 10", n, sorted(prefix, pb.RangeRequest_VALUE, pb.RangeRequest_ASCEND, 10))
 		p.read("sort by mod, all", n, sorted(prefix, pb.RangeRequest_MOD, pb.RangeRequest_DESCEND, 0))
 		p.read("sort by value, all", n, sorted(prefix, pb.RangeRequest_VALUE, pb.RangeRequest_ASCEND, 0))
+		p.write("txn of a put and a sort by value", n, 0, commit(&pb.TxnRequest{Success: []*pb.RequestOp{
+			putOp(&pb.PutRequest{Key: []byte("/sorted")}),
+			rangeOp(&pb.RangeRequest{Key: []byte(prefix), RangeEnd: prefixEnd(prefix), SortTarget: pb.RangeRequest_VALUE}),
+		}}))
 		p.read("count only", n, changed(prefix, func(r *pb.RangeRequest) { r.CountOnly = true }))
 		p.read("count only, old revision", n, after(n/200, func(r *pb.RangeRequest, at int64) { r.CountOnly, r.Revision = true, at }))
 		p.read("keys only", n, changed(prefix, func(r *pb.RangeRequest) { r.KeysOnly = true }))

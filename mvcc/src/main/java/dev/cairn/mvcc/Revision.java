@@ -8,6 +8,11 @@ public record Revision(long main, long sub) implements Comparable<Revision> {
     /** Not greater than any revision. */
     public static final Revision FIRST = new Revision(0, 0);
 
+    /** The first position after all changes of the main revision. */
+    public static Revision after(long main) {
+        return new Revision(main + 1, 0);
+    }
+
     @Override
     public int compareTo(Revision other) {
         int order = Long.compare(main, other.main);

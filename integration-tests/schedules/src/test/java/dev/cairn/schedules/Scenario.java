@@ -6,6 +6,7 @@ enum Scenario {
     STORE(schedule -> StoreScenario.inMemory(schedule).run()),
     DEFRAGMENT(schedule -> StoreScenario.onLmdb(schedule).run()),
     RESPONSE(schedule -> new ResponseScenario(schedule).run()),
+    POSTPONED_RANGES(schedule -> new PostponedRangesScenario(schedule).run()),
     LOOPS(schedule -> new LoopsScenario(schedule).run()),
     STOP(schedule -> new StopScenario(schedule).run()),
     LEASES(schedule -> new LeaseScenario(schedule).run()),

@@ -2,7 +2,9 @@ package dev.cairn.simulation;
 
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.range.PostponedRanges;
 import dev.cairn.mvcc.range.StoreResponse;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
@@ -71,9 +73,22 @@ final class SimServices {
                 process.member().countQuotaRefusal();
                 completion.fail(EtcdError.REQUEST_TOO_LARGE);
             } else {
-                completion.complete(result);
+                completeWithRanges(result, completion);
             }
         })));
+    }
+
+    /** Postponed ranges are read after a delay, in which later entries are applied, flushed and compacted. */
+    private void completeWithRanges(StoreResponse result, Completion<StoreResponse> completion) {
+        PostponedRanges ranges = result.postponed();
+        if (ranges == null) {
+            completion.complete(result);
+            return;
+        }
+        ranges.deliverTo(completion::complete, failure -> {
+            throw new AssertionError("the ranges of an executed transaction have failed", failure);
+        });
+        process.execute(() -> ranges.read(MvccStore.UNSLICED));
     }
 
     /** Replaces NO_SPACE by an error from which clients know that their write had no effect. */

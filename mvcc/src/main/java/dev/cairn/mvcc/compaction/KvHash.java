@@ -207,7 +207,7 @@ public final class KvHash {
             return KeyState.revisionAt(entry).equals(at);
         }
         sawRecreatedKey |= KeyState.idMainAt(entry) > revision;
-        return at.equals(view.superseded(entry, revision));
+        return at.equals(view.superseded(entry, Revision.after(revision)));
     }
 
     /**

@@ -35,8 +35,13 @@ public record Version(
      * there is none.
      */
     public @Nullable Version at(long main) {
+        return revision().main() <= main ? this : before(Revision.after(main));
+    }
+
+    /** As {@link #at}, for the newest version before a position, which may be within a main revision. */
+    public @Nullable Version before(Revision end) {
         Version version = this;
-        while (version != null && version.revision().main() > main) {
+        while (version != null && version.revision().compareTo(end) >= 0) {
             version = version.older;
         }
         return version;

@@ -1,6 +1,7 @@
 package dev.cairn.mvcc.range;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.Revision;
@@ -20,6 +21,7 @@ public final class KeyValueCollector {
     private final long main;
     private final List<ByteString> kept = new ArrayList<>();
     private @Nullable DeferredKeyValues stored;
+    private boolean defers;
     private @Nullable DeferredKeys keys;
 
     /**
@@ -46,7 +48,7 @@ public final class KeyValueCollector {
 
     /** Whether the next key-value, of this length, is kept instead of going into the {@link DeferredRange}. */
     public boolean keeps(int bytes) {
-        return stored == null && retention.hasRoomFor(bytes);
+        return !defers && retention.hasRoomFor(bytes);
     }
 
     public void keep(ByteString encoded) {
@@ -56,10 +58,30 @@ public final class KeyValueCollector {
 
     /** Adds a key-value that stays in the store until the response is written. */
     public void defer(Revision revision, Revision id, int bytes) throws KvException {
+        pin().add(revision, id, bytes);
+        defers = true;
+    }
+
+    /**
+     * Protects the key-values of the range from compaction. That happens by itself when the first one is deferred.
+     *
+     * @throws KvException COMPACTED if it is too late
+     */
+    DeferredKeyValues pin() throws KvException {
         if (stored == null) {
             stored = retention.stored(field, range, main);
         }
-        stored.add(revision, id, bytes);
+        return stored;
+    }
+
+    /** Whether keys without values go into {@link #joinKeys} from the first one on. */
+    boolean joinsKeys() {
+        return retention.joinsKeys();
+    }
+
+    /** Counts what is needed to select and sort the key-values. */
+    ResponseReservation memory() {
+        return retention.memory();
     }
 
     /**
@@ -88,6 +110,6 @@ public final class KeyValueCollector {
 
     /** The key-values after those in {@link #kept}; null when there are none. */
     public @Nullable DeferredRange deferred() {
-        return keys != null ? keys : stored;
+        return keys != null ? keys : defers ? stored : null;
     }
 }

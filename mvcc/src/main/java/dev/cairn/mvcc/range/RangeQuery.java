@@ -3,6 +3,7 @@ package dev.cairn.mvcc.range;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
+import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.format.KeyValues;
 import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.mvcc.view.ReadView;
@@ -54,56 +55,28 @@ public final class RangeQuery {
     /** Evaluates the range at the main revision. {@code retention} decides how much of the result is kept in memory. */
     public RangeResult evaluate(ReadView view, long main, long headerRevision, ResponseRetention retention)
             throws KvException {
-        RangeCursor cursor = view.range(range, main);
+        return evaluate(view, Revision.after(main), headerRevision, collector(retention, main));
+    }
+
+    /** An empty list for the key-values of this range at the main revision. */
+    KeyValueCollector collector(ResponseRetention retention, long main) {
+        return new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, range, main);
+    }
+
+    /** Evaluates the range as it was just before a position in the history, and adds its key-values to the list. */
+    RangeResult evaluate(ReadView view, Revision end, long headerRevision, KeyValueCollector list) throws KvException {
+        RangeCursor cursor = view.range(range, end);
         long limit = Math.max(0, request.getLimit());
         if (request.getCountOnly()) {
             return new RangeResult(headerRevision, cursor.countRest(), false, List.of());
         }
-        boolean inKeyOrder = target == SortTarget.KEY && order != SortOrder.DESCEND;
-        if (inKeyOrder && !filtered) {
-            return firstInKeyOrder(cursor, limit, main, headerRevision, retention);
+        if (!selects()) {
+            long passed = addInKeyOrder(cursor, limit > 0 ? limit : Long.MAX_VALUE, list);
+            long uncounted = passed == limit ? cursor.countRest() : 0;
+            return new RangeResult(headerRevision, passed + uncounted, uncounted > 0, list.kept(), list.deferred());
         }
         boolean sortsFirstOnly = request.getSortOrder() == SortOrder.NONE && !filtered && limit > 0;
-        return selected(view, cursor, limit, sortsFirstOnly, main, headerRevision, retention);
-    }
-
-    private RangeResult firstInKeyOrder(
-            RangeCursor cursor, long limit, long main, long headerRevision, ResponseRetention retention)
-            throws KvException {
-        RangeResult first = inKeyOrder(cursor, limit > 0 ? limit : Long.MAX_VALUE, main, headerRevision, retention);
-        long passed = first.keyValueCount();
-        long uncounted = passed == limit ? cursor.countRest() : 0;
-        return first.counted(passed + uncounted, uncounted > 0);
-    }
-
-    /** The next key-values of the cursor, at most {@code keysMax}. */
-    private RangeResult inKeyOrder(
-            RangeCursor cursor, long keysMax, long main, long headerRevision, ResponseRetention retention)
-            throws KvException {
-        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, range, main);
-        DeferredKeys keys = request.getKeysOnly() && retention.joinsKeys() ? list.joinKeys() : null;
-        for (long passed = 0; passed < keysMax && cursor.next(); passed++) {
-            if (keys != null) {
-                keys.add(cursor);
-            } else if (request.getKeysOnly()) {
-                list.addKey(withoutValue(cursor));
-            } else {
-                list.add(cursor);
-            }
-        }
-        return new RangeResult(headerRevision, 0, false, list.kept(), list.deferred());
-    }
-
-    private RangeResult selected(
-            ReadView view,
-            RangeCursor cursor,
-            long limit,
-            boolean sortsFirstOnly,
-            long main,
-            long headerRevision,
-            ResponseRetention retention)
-            throws KvException {
-        try (SortedKeys sorted = new SortedKeys(view, target, order, sortsFirstOnly ? 0 : limit, retention.memory())) {
+        try (SortedKeys sorted = new SortedKeys(view, target, order, sortsFirstOnly ? 0 : limit, list.memory())) {
             long count = 0;
             long passed = 0;
             while (cursor.next()) {
@@ -113,16 +86,41 @@ public final class RangeQuery {
                     sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
                 }
             }
-            KeyValueCollector list = listOf(view, sorted, limit, main, retention);
+            addSorted(view, sorted, limit, list);
             return new RangeResult(headerRevision, count, limit > 0 && passed > limit, list.kept(), list.deferred());
         }
     }
 
-    private KeyValueCollector listOf(
-            ReadView view, SortedKeys sorted, long limit, long main, ResponseRetention retention) throws KvException {
+    /** Whether the keys pass through {@link SortedKeys}. */
+    private boolean selects() {
+        return filtered || target != SortTarget.KEY || order == SortOrder.DESCEND;
+    }
+
+    /** Whether the evaluation may hold more than this number of keys in memory to sort them. */
+    boolean maySortMoreThan(int keys) {
+        return selects() && !request.getCountOnly() && (request.getLimit() <= 0 || request.getLimit() > keys);
+    }
+
+    /** Adds the next key-values of the cursor, at most {@code keysMax}. Returns their number. */
+    private long addInKeyOrder(RangeCursor cursor, long keysMax, KeyValueCollector list) throws KvException {
+        DeferredKeys keys = request.getKeysOnly() && list.joinsKeys() ? list.joinKeys() : null;
+        long passed = 0;
+        for (; passed < keysMax && cursor.next(); passed++) {
+            if (keys != null) {
+                keys.add(cursor);
+            } else if (request.getKeysOnly()) {
+                list.addKey(withoutValue(cursor));
+            } else {
+                list.add(cursor);
+            }
+        }
+        return passed;
+    }
+
+    private static void addSorted(ReadView view, SortedKeys sorted, long limit, KeyValueCollector list)
+            throws KvException {
         List<SortedKeys.Key> keys = sorted.sorted();
         int size = limit == 0 ? keys.size() : (int) Math.min(keys.size(), limit);
-        KeyValueCollector list = new KeyValueCollector(retention, RangeResponse.KVS_FIELD_NUMBER, range, main);
         for (SortedKeys.Key key : keys.subList(0, size)) {
             ByteString keyOnly = key.keyOnly();
             if (keyOnly != null) {
@@ -133,30 +131,24 @@ public final class RangeQuery {
                 list.keep(ByteString.copyFrom(view.keyValueBuffer(key.revision(), key.id())));
             }
         }
-        return list;
     }
 
     /**
      * The next key-values in key order, at most {@code keysMax}. If there is a sort target, the piece is sorted by it.
      */
-    RangeResult piece(
-            ReadView view,
-            RangeCursor cursor,
-            long keysMax,
-            long main,
-            long headerRevision,
-            ResponseRetention retention)
+    RangeResult piece(ReadView view, RangeCursor cursor, long keysMax, long headerRevision, KeyValueCollector list)
             throws KvException {
         if (target == SortTarget.KEY) {
-            return inKeyOrder(cursor, keysMax, main, headerRevision, retention);
-        }
-        try (SortedKeys sorted = new SortedKeys(view, target, order, 0, retention.memory())) {
-            for (long passed = 1; passed <= keysMax && cursor.next(); passed++) {
-                sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
+            addInKeyOrder(cursor, keysMax, list);
+        } else {
+            try (SortedKeys sorted = new SortedKeys(view, target, order, 0, list.memory())) {
+                for (long passed = 1; passed <= keysMax && cursor.next(); passed++) {
+                    sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
+                }
+                addSorted(view, sorted, 0, list);
             }
-            KeyValueCollector list = listOf(view, sorted, 0, main, retention);
-            return new RangeResult(headerRevision, 0, false, list.kept(), list.deferred());
         }
+        return new RangeResult(headerRevision, 0, false, list.kept(), list.deferred());
     }
 
     private boolean passes(RangeCursor cursor) {

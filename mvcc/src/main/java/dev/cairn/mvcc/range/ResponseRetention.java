@@ -9,6 +9,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.mvcc.view.VersionCopies;
+import dev.cairn.proto.etcdserverpb.TxnResponse;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides how much of one response is kept in memory, and creates the {@link DeferredRange}s that hold the rest.
- * Confined to the thread that evaluates the request.
+ * Confined to the thread that evaluates the request, and then to the one that reads its {@link PostponedRanges}.
  */
 public final class ResponseRetention {
     /** Keeps the whole response, for callers that need it as objects. */
@@ -43,6 +44,8 @@ public final class ResponseRetention {
 
     private boolean abandoned;
 
+    private @Nullable PostponedRanges postponed;
+
     private ResponseRetention(
             @Nullable Factory factory, ResponseReservation memory, long keptBytesMax, boolean joinsKeys) {
         this.factory = factory;
@@ -56,8 +59,10 @@ public final class ResponseRetention {
         private final StoreState state;
         private final CompactionPins pins;
         private final MemoryPlan memory;
+        private final PostponedRanges.Waiting waiting;
 
         public Factory(StoreState state, CompactionPins pins, MemoryPlan memory) {
+            this.waiting = new PostponedRanges.Waiting(state);
             this.state = state;
             this.pins = pins;
             this.memory = memory;
@@ -86,6 +91,11 @@ public final class ResponseRetention {
         public <T> T readTxn(long keptBytesMax, ResponseReservation reserved, Evaluation<T> evaluation)
                 throws KvException {
             return evaluate(new ResponseRetention(this, reserved, keptBytesMax, false), evaluation);
+        }
+
+        /** Reads the {@link PostponedRanges} that need a revision below this one. Called on the apply loop. */
+        public void readPostponedBefore(long revision) {
+            waiting.readBefore(revision);
         }
 
         private static <T> T evaluate(ResponseRetention retention, Evaluation<T> evaluation) throws KvException {
@@ -168,6 +178,14 @@ public final class ResponseRetention {
         deferred.add(range);
     }
 
+    /** The ranges of a transaction that writes, which are read after it. Null if the response cannot wait for them. */
+    public @Nullable PostponedRanges postponed() {
+        if (postponed == null && factory != null) {
+            postponed = new PostponedRanges(factory.waiting, this);
+        }
+        return postponed;
+    }
+
     /** Whether the response will be read. */
     public boolean isNeeded() {
         return this != DISCARD && !abandoned;
@@ -190,7 +208,12 @@ public final class ResponseRetention {
         if (abandoned) {
             throw new KvException(KvException.Reason.RESPONSE_TOO_LARGE);
         }
-        return new StoreResponse(response, owners, memory);
+        PostponedRanges unread = postponed;
+        postponed = null;
+        if (unread != null) {
+            unread.enqueue((TxnResponse) response);
+        }
+        return new StoreResponse(response, owners, memory, unread);
     }
 
     /**

@@ -21,9 +21,18 @@ public final class ShortReads {
     private ShortReads() {}
 
     public static boolean isShort(StoreState state, RangeRequest request) {
+        if (request.getRangeEnd().isEmpty()) {
+            return true;
+        }
+        try (ReadView view = state.open()) {
+            return isShort(view, request);
+        }
+    }
+
+    public static boolean isShort(ReadView view, RangeRequest request) {
         return request.getRangeEnd().isEmpty()
                 || (request.getSortTarget() != SortTarget.VALUE
-                        && isShort(state, request.getKey(), request.getRangeEnd()));
+                        && isShort(view, KeyRange.of(request.getKey(), request.getRangeEnd())));
     }
 
     /** @param request has only ranges as operations */
@@ -40,10 +49,13 @@ public final class ShortReads {
     }
 
     private static boolean isShort(StoreState state, ByteString key, ByteString rangeEnd) {
-        KeyRange range = KeyRange.of(key, rangeEnd);
         try (ReadView view = state.open()) {
-            return isShortInBackend(view, range) && isShortInOverlay(view, range);
+            return isShort(view, KeyRange.of(key, rangeEnd));
         }
+    }
+
+    private static boolean isShort(ReadView view, KeyRange range) {
+        return isShortInBackend(view, range) && isShortInOverlay(view, range);
     }
 
     private static boolean isShortInBackend(ReadView view, KeyRange range) {

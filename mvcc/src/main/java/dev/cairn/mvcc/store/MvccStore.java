@@ -525,6 +525,7 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
         if (revision > state.current()) {
             throw new KvException(KvException.Reason.FUTURE_REVISION);
         }
+        retentionFactory.readPostponedBefore(revision);
         accounting.quotas().beforeCompaction(revision);
         tables.put(Table.META, Layout.META_SCHEDULED_COMPACTION, Layout.compaction(revision));
         compactor.request(revision, compacted, whenRemoved);
@@ -814,6 +815,7 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
             throw new IllegalArgumentException(
                     "new store has applied index " + index + ", expected more than " + appliedIndex);
         }
+        retentionFactory.readPostponedBefore(Long.MAX_VALUE);
         leases.invalidateKeys();
         Backend before = flusher.replace(newer.take(state.failure()), newer.recovered(), pins);
         appliedIndex = index;

@@ -25,7 +25,10 @@ public final class RangeCursor implements AutoCloseable {
     private static final ByteBuffer NO_ENTRY = ByteBuffer.allocate(0);
 
     private final ReadView view;
-    private final long main;
+
+    /** The first change that the cursor does not see. */
+    private final Revision unseen;
+
     private final OverlayCursor active;
     private final @Nullable OverlayCursor frozen;
     private final KeyTable.Scan stored;
@@ -44,9 +47,9 @@ public final class RangeCursor implements AutoCloseable {
     private ByteBuffer entry = NO_ENTRY;
     private @Nullable KeyValueFields fields;
 
-    RangeCursor(ReadView view, KeyRange range, long main) {
+    RangeCursor(ReadView view, KeyRange range, Revision unseen) {
         this.view = view;
-        this.main = main;
+        this.unseen = unseen;
         this.active = new OverlayCursor(view.overlay().active(), range);
         OverlayGeneration older = view.overlay().frozen();
         this.frozen = older == null ? null : new OverlayCursor(older, range);
@@ -88,13 +91,13 @@ public final class RangeCursor implements AutoCloseable {
             }
         }
 
-        /** If the iterator is at this key, returns its version at the revision and advances. */
+        /** If the iterator is at this key, returns its version before the position and advances. */
         @Nullable
-        Version take(ByteString wanted, long main) {
+        Version take(ByteString wanted, Revision unseen) {
             if (newest == null || !wanted.equals(key)) {
                 return null;
             }
-            Version found = newest.at(main);
+            Version found = newest.before(unseen);
             advance();
             return found;
         }
@@ -121,8 +124,8 @@ public final class RangeCursor implements AutoCloseable {
                 order = stored.compareTo(overlayKey.asReadOnlyByteBuffer());
             }
             if (overlayKey != null && order >= 0) {
-                Version newer = active.take(overlayKey, main);
-                Version older = frozen == null ? null : frozen.take(overlayKey, main);
+                Version newer = active.take(overlayKey, unseen);
+                Version older = frozen == null ? null : frozen.take(overlayKey, unseen);
                 Version found = newer != null ? newer : older;
                 if (found != null) {
                     if (order == 0) {
@@ -149,8 +152,9 @@ public final class RangeCursor implements AutoCloseable {
     public long countRest() {
         long count = 0;
         while (next()) {
-            if (count == view.counts().sizes().scannedKeys()) {
-                return count + RangeCount.of(view, new KeyRange(key(), rangeEnd), main);
+            // Chunks are counted for whole revisions only.
+            if (count == view.counts().sizes().scannedKeys() && unseen.sub() == 0) {
+                return count + RangeCount.of(view, new KeyRange(key(), rangeEnd), unseen.main() - 1);
             }
             count++;
         }
@@ -165,10 +169,10 @@ public final class RangeCursor implements AutoCloseable {
         entry = stored.value();
         version = null;
         superseded = null;
-        if (KeyState.mainAt(entry) <= main) {
+        if (KeyState.mainAt(entry) < unseen.main() || KeyState.revisionAt(entry).compareTo(unseen) < 0) {
             isAtStored = !KeyState.isTombstone(entry);
         } else {
-            superseded = view.superseded(entry, main);
+            superseded = view.superseded(entry, unseen);
             isAtStored = superseded != null;
         }
         return isAtStored;

@@ -131,17 +131,16 @@ public final class ReadView implements AutoCloseable {
     }
 
     /**
-     * The newest superseded version of a key that is not above the main revision; null if there is none or if it is a
-     * tombstone.
+     * The newest superseded version of a key before a position; null if there is none or if it is a tombstone.
      *
-     * @param entry the key's entry in {@code idx}, whose version is above the main revision
+     * @param entry the key's entry in {@code idx}, whose version is not before that position
      */
-    public @Nullable Revision superseded(ByteBuffer entry, long main) {
-        if (KeyState.idMainAt(entry) > main) {
+    public @Nullable Revision superseded(ByteBuffer entry, Revision end) {
+        Revision id = KeyState.idAt(entry);
+        if (id.compareTo(end) >= 0) {
             return null;
         }
-        Revision id = KeyState.idAt(entry);
-        Revision milestone = milestoneAbove(id, main);
+        Revision milestone = milestoneFrom(id, end);
         Revision above = milestone == null ? KeyState.revisionAt(entry) : milestone;
         while (true) {
             ByteBuffer record = chained(above, id);
@@ -149,19 +148,19 @@ public final class ReadView implements AutoCloseable {
             if (previous == null || previous.compareTo(above) >= 0) {
                 throw failure.damaged("revision " + above + " has invalid previous revision " + previous);
             }
-            if (previous.main() <= main) {
+            if (previous.compareTo(end) < 0) {
                 return RevisionRecord.isPreviousTombstone(record) ? null : previous;
             }
             above = previous;
         }
     }
 
-    private @Nullable Revision milestoneAbove(Revision id, long main) {
+    private @Nullable Revision milestoneFrom(Revision id, Revision first) {
         if (milestones == null) {
             milestones = txn.cursor(Layout.HIST);
         }
         Cursor cursor = milestones;
-        boolean found = cursor.seek(Layout.histKey(id, main + 1, 0))
+        boolean found = cursor.seek(Layout.histKey(id, first))
                 && Layout.revisionAt(cursor.key(), 0).equals(id);
         return found ? Layout.revisionAt(cursor.key(), Layout.REVISION_BYTES) : null;
     }
@@ -273,7 +272,12 @@ public final class ReadView implements AutoCloseable {
 
     /** A cursor over the live keys of the range at the revision. */
     public RangeCursor range(KeyRange range, long main) {
-        return new RangeCursor(this, range, main);
+        return range(range, Revision.after(main));
+    }
+
+    /** A cursor over the keys of the range that were live just before a position, which may be within a revision. */
+    public RangeCursor range(KeyRange range, Revision end) {
+        return new RangeCursor(this, range, end);
     }
 
     @Override

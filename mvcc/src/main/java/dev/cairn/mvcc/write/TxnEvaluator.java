@@ -6,14 +6,17 @@ import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.KvException.Reason;
 import dev.cairn.mvcc.LeaseAttachments;
+import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreMeter;
 import dev.cairn.mvcc.accounting.Accounting;
 import dev.cairn.mvcc.accounting.QuotaCheck;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.KeyValues;
+import dev.cairn.mvcc.range.PostponedRanges;
 import dev.cairn.mvcc.range.RangeQuery;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.mvcc.range.ResponseRetention;
+import dev.cairn.mvcc.range.ShortReads;
 import dev.cairn.mvcc.view.RangeCursor;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
@@ -42,7 +45,8 @@ import org.jspecify.annotations.Nullable;
  *       transaction.
  *   <li>Checks: validate every put and range of the selected branches, in order. For a put, the lease is checked first,
  *       then {@code ignore_value} and {@code ignore_lease}.
- *   <li>Operations, in order. Each sees the effects of the previous ones.
+ *   <li>Operations, in order. Each sees the effects of the previous ones. In a transaction that writes, a long range is
+ *       only noted, so that it delays no other write ({@link PostponedRanges}).
  * </ol>
  *
  * <p>An operation without a request results in KEY_NOT_FOUND, as in etcd. Confined to the thread of the call. The
@@ -64,6 +68,9 @@ public final class TxnEvaluator {
 
     /** The number of operations in the current group, see {@link StoreMeter#onTxn}. */
     private int metered;
+
+    /** The puts and deletions of the selected branches that have not been executed yet. */
+    private int writesLeft;
 
     private TxnEvaluator(
             StoreState state,
@@ -126,6 +133,8 @@ public final class TxnEvaluator {
             }
             if (op.hasRequestRange()) {
                 checkRange(op.getRequestRange());
+            } else {
+                writesLeft++;
             }
         }
         if (scope != null) {
@@ -298,10 +307,12 @@ public final class TxnEvaluator {
             case REQUEST_RANGE -> response.setResponseRange(range(op.getRequestRange()));
             case REQUEST_PUT -> {
                 metered += meterPut(meter, op.getRequestPut());
+                writesLeft--;
                 response.setResponsePut(writer().put(op.getRequestPut()));
             }
             case REQUEST_DELETE_RANGE -> {
                 metered += meterDelete(meter, op.getRequestDeleteRange());
+                writesLeft--;
                 response.setResponseDeleteRange(writer().deleteRange(op.getRequestDeleteRange()));
             }
             case REQUEST_TXN ->
@@ -340,6 +351,11 @@ public final class TxnEvaluator {
         accounting.reads().record(request.getKey());
         long main = request.getRevision() > 0 ? request.getRevision() : revision();
         try {
+            PostponedRanges later = scope == null || ShortReads.isShort(view(), request) ? null : retention.postponed();
+            if (later != null) {
+                boolean seesAll = request.getRevision() > 0 || writesLeft == 0;
+                return later.add(request, main, seesAll ? Revision.after(main) : writer().nextRevision(), revision());
+            }
             RangeResult result = new RangeQuery(request).evaluate(view(), main, revision(), retention);
             RangeResponse response = result.toResponse();
             retention.assign(response, result.deferred());

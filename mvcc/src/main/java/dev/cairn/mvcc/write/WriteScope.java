@@ -281,7 +281,8 @@ public final class WriteScope implements AutoCloseable {
         }
     }
 
-    private Revision nextRevision() {
+    /** The position of the next change. */
+    Revision nextRevision() {
         return new Revision(base + 1, changes);
     }
 

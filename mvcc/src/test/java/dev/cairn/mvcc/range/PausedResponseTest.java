@@ -2,6 +2,7 @@ package dev.cairn.mvcc.range;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.memory.ResponseReservation;
@@ -20,7 +21,9 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -122,7 +125,9 @@ class PausedResponseTest {
                 .addSuccess(RequestOp.newBuilder().setRequestRange(RANGE))
                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(DELETE))
                 .build();
-        List<DeferredRange> paused = List.copyOf(store.txn(txn, 0).deferred().values());
+        List<DeferredRange> paused = new ArrayList<>();
+        Objects.requireNonNull(store.txn(txn, 0).postponed())
+                .deliverTo(response -> paused.addAll(response.deferred().values()), failure -> fail(failure));
         store.applied(++index, 1);
 
         AtomicBoolean removed = compact();

@@ -1,6 +1,7 @@
 package dev.cairn.rpc;
 
 import dev.cairn.member.api.Completion;
+import dev.cairn.member.thread.FairReads;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.serving.OffloadedTask;
 import dev.cairn.serving.WireMessage;
@@ -128,18 +129,33 @@ final class Calls {
             if (!isCancelled(call)) {
                 work.run();
             }
-        } catch (OutOfMemoryError e) {
-            OutOfMemory.check(e);
-            refuse(call, EtcdError.RESPONSE_TOO_LARGE);
-        } catch (StatusRuntimeException e) {
-            refuse(call, e);
         } catch (RuntimeException | Error e) {
-            call.onError(
-                    Status.INTERNAL.withDescription(e.toString()).withCause(e).asRuntimeException());
-            if (e instanceof Error error) {
+            fail(call, e);
+        }
+    }
+
+    /** Ends the call because its work has thrown. Throws an error again, unless it is a lack of memory. */
+    static void fail(StreamObserver<?> call, Throwable failure) {
+        if (failure instanceof OutOfMemoryError lack) {
+            OutOfMemory.check(lack);
+            refuse(call, EtcdError.RESPONSE_TOO_LARGE);
+        } else if (failure instanceof StatusRuntimeException status) {
+            refuse(call, status);
+        } else {
+            call.onError(Status.INTERNAL
+                    .withDescription(failure.toString())
+                    .withCause(failure)
+                    .asRuntimeException());
+            if (failure instanceof Error error) {
                 throw error;
             }
         }
+    }
+
+    /** Lets other reads run, and ends this one if its client has left. */
+    static void endSlice(FairReads readers, StreamObserver<?> call) {
+        readers.endSlice();
+        endIfCancelled(call);
     }
 
     /** Ends a long job inside {@link #run} if its client has left. */

@@ -167,15 +167,10 @@ final class KvReads {
                     attempts.run(memory -> read(who, memory, StoreReads.UNSLICED), this::authorize);
                 } else {
                     Executor turn = readers.of(caller.connection());
-                    attempts.runOn(turn, memory -> read(who, memory, this::endSlice), this::authorize);
+                    attempts.runOn(
+                            turn, memory -> read(who, memory, () -> Calls.endSlice(readers, call)), this::authorize);
                 }
             });
-        }
-
-        /** Lets other reads run, and ends this one if its client has left. */
-        private void endSlice() {
-            readers.endSlice();
-            Calls.endIfCancelled(call);
         }
 
         /** Sends the response, unless the permissions have changed since they were checked. */

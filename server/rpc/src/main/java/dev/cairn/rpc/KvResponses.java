@@ -95,6 +95,9 @@ final class KvResponses {
 
     /** The response to a put, a deletion, a transaction or a compaction, with this member's header. */
     static WireMessage of(ResponseHeaders headers, StoreResponse result) {
+        if (result.postponed() != null) {
+            throw new IllegalArgumentException("the ranges of the transaction have not been read");
+        }
         MessageLite outline = withHeader(headers, result.message());
         if (result.deferred().isEmpty()) {
             return WireMessage.of(outline, result.memory());

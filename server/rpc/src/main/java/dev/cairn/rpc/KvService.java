@@ -34,6 +34,7 @@ public final class KvService {
     private final Proposer proposer;
     private final WriteAdmission admission;
     private final ResponseHeaders headers;
+    private final FairReads readers;
     private final FairExecutor checkers;
     private final int txnOperationsMax;
 
@@ -56,6 +57,7 @@ public final class KvService {
         this.proposer = proposer;
         this.admission = admission;
         this.headers = headers;
+        this.readers = readers;
         this.checkers = checkers;
         this.txnOperationsMax = txnOperationsMax;
     }
@@ -146,6 +148,6 @@ public final class KvService {
     }
 
     private void propose(InternalRaftRequest.Builder proposal, StreamObserver<WireMessage> call) {
-        proposer.propose(proposal, new WriteCall(call, headers));
+        proposer.propose(proposal, new WriteCall(call, headers, readers));
     }
 }

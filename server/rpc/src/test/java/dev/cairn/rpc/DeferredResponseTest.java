@@ -9,6 +9,7 @@ import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.range.PostponedRanges;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.Compare;
@@ -22,6 +23,7 @@ import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.serving.WireMessage;
 import dev.cairn.testing.Seed;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -148,9 +150,18 @@ class DeferredResponseTest {
         }
     }
 
+    private StoreResponse readLater(PostponedRanges ranges) throws KvException {
+        CompletableFuture<StoreResponse> response = new CompletableFuture<>();
+        ranges.deliverTo(response::complete, response::completeExceptionally);
+        writeAndCompact();
+        ranges.read(MvccStore.UNSLICED);
+        return response.join();
+    }
+
     @Test
     void shouldEqualTheResponseKeptInMemory() throws Exception {
         int stored = 0;
+        int postponed = 0;
         for (int round = 0; round < 600; round++) {
             writeAndCompact();
             StoreResponse response;
@@ -179,6 +190,10 @@ class DeferredResponseTest {
                     expected = whole.txn(txn);
                     response = store.txn(txn, KEPT);
                     applied();
+                    if (response.postponed() != null) {
+                        postponed++;
+                        response = readLater(response.postponed());
+                    }
                 }
             }
             try (WireMessage message = KvResponses.of(new ResponseHeaders(0, 0, () -> 0, () -> 0, () -> 0), response)) {
@@ -193,6 +208,7 @@ class DeferredResponseTest {
         }
         assertThat(store.responseMemory().used()).isZero();
         assertThat(stored).as("seed %d", seed).isGreaterThan(100);
+        assertThat(postponed).as("seed %d", seed).isGreaterThan(15);
         assertThat(store.hashKv(0).hash()).isEqualTo(whole.hashKv(0).hash());
     }
 

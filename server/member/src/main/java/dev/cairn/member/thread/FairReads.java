@@ -41,14 +41,22 @@ public final class FairReads implements Executor, QueueView {
     /** The executor whose turn the thread has. */
     private static final ThreadLocal<@Nullable FairReads> CURRENT = new ThreadLocal<>();
 
+    /** Stands for the connection of the reads that run one at a time. */
+    private static final Object SERIAL = new Object();
+
     /** The reads of one connection. Guarded by the lock; its clock and number change only while it is not ready. */
     private static final class Lane {
         final ArrayDeque<Runnable> waiting = new ArrayDeque<>(2);
+        final int shareMax;
         int inProgress;
         long clockNanos;
 
         /** Orders lanes with the same clock by their arrival. */
         long number;
+
+        Lane(int shareMax) {
+            this.shareMax = shareMax;
+        }
 
         boolean isIdle() {
             return waiting.isEmpty() && inProgress == 0;
@@ -132,6 +140,11 @@ public final class FairReads implements Executor, QueueView {
         return connection == null ? this : read -> submit(connection, read);
     }
 
+    /** The executor for reads of which only one may be in progress. They take turns with all others. */
+    public Executor serial() {
+        return of(SERIAL);
+    }
+
     /** Runs work that belongs to no connection. */
     @Override
     public void execute(Runnable read) {
@@ -168,7 +181,7 @@ public final class FairReads implements Executor, QueueView {
             }
             Lane lane = lanes.get(connection);
             if (lane == null) {
-                lane = new Lane();
+                lane = new Lane(SERIAL.equals(connection) ? 1 : SHARE_MAX);
                 lanes.put(connection, lane);
             } else if (lane.isIdle()) {
                 idleLanes--;
@@ -184,7 +197,7 @@ public final class FairReads implements Executor, QueueView {
     /** Makes a lane ready if it may begin a read. It must not be ready already. */
     @GuardedBy("lock")
     private void offer(Lane lane) {
-        if (!lane.waiting.isEmpty() && lane.inProgress < SHARE_MAX) {
+        if (!lane.waiting.isEmpty() && lane.inProgress < lane.shareMax) {
             lane.clockNanos = Math.max(lane.clockNanos, nowNanos);
             lane.number = ++lastNumber;
             ready.add(lane);
