@@ -298,6 +298,8 @@ public final class WatchStream {
             return;
         }
         Watcher watcher = new Watcher(id, backlog, range, withinHistory(request));
+        // A tick that still waits for its revision would name a lower one than the created response.
+        watcher.idle = tickRevision == NO_TICK;
         watchers.add(watcher);
         watcherBytes += bytesOf(range);
         hub.counters().watchers.incrementAndGet();

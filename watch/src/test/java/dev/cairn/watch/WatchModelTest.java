@@ -220,6 +220,8 @@ class WatchModelTest {
                 now += random.nextInt((int) INTERVAL_NANOS);
             } else if (dice < 95) {
                 if (random.nextInt(3) == 0) {
+                    // The apply loop publishes each revision before it applies the next entry.
+                    publishAll();
                     log.compact(log.currentRevision() - random.nextInt((int) Math.min(20, log.currentRevision())));
                     log.failAfter(random.nextInt(20));
                 }

@@ -440,6 +440,23 @@ class WatchStreamTest {
     }
 
     @Test
+    void shouldLeaveAWatcherOutOfATickThatCameBeforeIt() {
+        long interval = TimeUnit.MINUTES.toNanos(10);
+        hub.doWork(0);
+        List<Event> second = log.write(List.of(Change.put("b", "1")));
+        assertThat(tick(interval)).isEmpty();
+        List<Event> third = log.write(List.of(Change.put("b", "2")));
+        WatchResponse created = create(request -> request.setProgressNotify(true));
+        assertThat(created.getHeader().getRevision()).isEqualTo(3);
+
+        hub.onEvents(2, second);
+        assertThat(run()).isEmpty();
+
+        hub.onEvents(3, third);
+        assertThat(only(tick(2 * interval)).getHeader().getRevision()).isEqualTo(3);
+    }
+
+    @Test
     void shouldSplitLargeResponsesForWatchersThatAllowIt() {
         reopen(new WatchOptions(
                 1, 1000, 1 << 20, 1000, 1 << 20, 1 << 20, 1000, 1 << 20, 16, 1 << 20, WatchLimits.DEFAULT));
