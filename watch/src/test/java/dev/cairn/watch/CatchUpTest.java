@@ -16,6 +16,8 @@ import dev.cairn.proto.etcdserverpb.WatchResponse;
 import dev.cairn.watch.MemoryRevisionLog.Change;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -103,6 +105,25 @@ class CatchUpTest {
         assertThat(List.of(eventsOf(0), eventsOf(1))).containsExactly(9, 6);
     }
 
+    /** A pass reads more than the stream has room for. The events of "c" are for nobody. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30, 100})
+    void shouldReadEachLongValueOnce(int putsPerRevision) {
+        int puts = 3000;
+        for (int first = 0; first < puts; first += putsPerRevision) {
+            log.write(IntStream.range(first, first + putsPerRevision)
+                    .mapToObj(i -> Change.put((i % 10 == 0 ? "c/" : "a/") + i, "x".repeat(4000)))
+                    .toList());
+        }
+        AtomicInteger read = new AtomicInteger();
+        log.betweenEvents(read::incrementAndGet);
+
+        catchUp(log, "a");
+
+        assertThat(eventsOf(0)).isEqualTo(puts - puts / 10);
+        assertThat(read).hasValue(puts);
+    }
+
     /** Writes one revision with these numbers of events for the two watchers. */
     private void write(int first, int second) {
         List<Change> changes = new ArrayList<>();
@@ -113,6 +134,10 @@ class CatchUpTest {
     }
 
     private void catchUp(RevisionLog history) {
+        catchUp(history, "a", "b");
+    }
+
+    private void catchUp(RevisionLog history, String... prefixes) {
         WatchHub hub = new WatchHub(
                 history,
                 WatchOptions.of(1, 1 << 20),
@@ -121,7 +146,7 @@ class CatchUpTest {
                 bound -> 0,
                 () -> {});
         WatchStream stream = hub.open(output);
-        for (String prefix : List.of("a", "b")) {
+        for (String prefix : prefixes) {
             stream.onRequest(WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8(prefix + "/"))
