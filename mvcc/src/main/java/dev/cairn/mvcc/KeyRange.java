@@ -19,6 +19,9 @@ public record KeyRange(ByteString start, @Nullable ByteString end) {
     /** The lowest key. As a range end it means that there is no end. */
     public static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
+    /** Longer keys are compared in buffers, which take longer to create but compare many bytes in one step. */
+    private static final int BYTEWISE_MAX = 64;
+
     /**
      * The range specified by a request's {@code key} and {@code range_end}: an empty end means the key alone, an end of
      * one zero byte means no end.
@@ -63,14 +66,17 @@ public record KeyRange(ByteString start, @Nullable ByteString end) {
     /** Avoids protobuf's own comparator, which creates two iterators for each comparison. */
     private static int compare(ByteString x, ByteString y) {
         int common = Math.min(x.size(), y.size());
-        for (int i = 0; i < common; i++) {
-            byte ofX = x.byteAt(i);
-            byte ofY = y.byteAt(i);
-            if (ofX != ofY) {
-                return Byte.compareUnsigned(ofX, ofY);
+        int at = 0;
+        if (common > BYTEWISE_MAX) {
+            at = x.asReadOnlyByteBuffer().mismatch(y.asReadOnlyByteBuffer());
+        } else {
+            while (at < common && x.byteAt(at) == y.byteAt(at)) {
+                at++;
             }
         }
-        return Integer.compare(x.size(), y.size());
+        return at < 0 || at == common
+                ? Integer.compare(x.size(), y.size())
+                : Byte.compareUnsigned(x.byteAt(at), y.byteAt(at));
     }
 
     /**
