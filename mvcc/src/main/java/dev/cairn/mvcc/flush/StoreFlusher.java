@@ -239,7 +239,8 @@ public final class StoreFlusher implements Flusher {
     private long flushIntervalNanos() {
         OverlayGeneration changes = state.overlay().view().active();
         if (changes.operations() >= options.flushOperationsMax()
-                || changes.dataBytes() >= options.overlayBytesMax() / FLUSH_SHARE) {
+                || changes.dataBytes() >= options.overlayBytesMax() / FLUSH_SHARE
+                || (compactor.durable() < state.compacted() && compactor.isAwaited())) {
             return 0;
         }
         // Only keys may wait. A compaction starts after its flush, and offline tools read the members from the backend.

@@ -3,6 +3,8 @@ package dev.cairn.mvcc.flush;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.mvcc.HeldHistory;
+import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
@@ -97,6 +99,22 @@ class StoreFlusherTest {
         store.flusher().doWork(INTERVAL_NANOS);
 
         assertThat(store.flusher().durableIndex()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldFlushOnceAndAtOnceForACompactionThatACallerAwaits() throws KvException {
+        put(1, 100);
+        try (HeldHistory delaying = store.hold(1, HistoryHolder.BACKUP)) {
+            store.scheduleCompaction(store.currentRevision(), () -> {});
+            store.applied(++index, 1);
+            store.flusher().doWork(1);
+            assertThat(store.flusher().durableIndex()).isEqualTo(2);
+
+            put(1, 100);
+            store.flusher().doWork(2);
+            assertThat(store.isCompactionAwaited() && !delaying.isLost()).isTrue();
+            assertThat(store.flusher().durableIndex()).isEqualTo(2);
+        }
     }
 
     @Test
