@@ -3,9 +3,12 @@ package dev.cairn.crypto;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.NoSuchAlgorithmException;
+import java.security.NoSuchProviderException;
 import java.security.PrivateKey;
 import java.security.Provider;
+import java.security.Signature;
 import java.security.interfaces.ECPrivateKey;
+import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
@@ -14,12 +17,12 @@ import javax.crypto.KeyAgreement;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offers three parts of the Amazon Corretto Crypto Provider to the JDK's TLS: AES-GCM, the key exchange on the NIST
- * curves, and signing with the keys that {@link #adopt} has returned. The JDK still parses all certificates and verifies
- * all signatures, so the library has no say in who is accepted. Only the distribution contains the library, which is
- * therefore loaded by name. Thread-safe.
+ * Offers four parts of the Amazon Corretto Crypto Provider to the JDK's TLS: AES-GCM, the key exchange on the NIST
+ * curves, signing with the keys that {@link #adopt} has returned, and the check of ECDSA signatures ({@link
+ * NativeEcdsa}). The library parses no certificate, and its rules for keys and encodings refuse nobody. Only the
+ * distribution contains the library, which is therefore loaded by name. Thread-safe.
  *
- * <p>The JDK chooses the provider of a {@link java.security.Signature} at the first call. Code that uses RSASSA-PSS
+ * <p>The JDK chooses the provider of a {@link Signature} at the first call. Code that uses RSASSA-PSS
  * must set the key before the parameters, or it gets this provider for any key.
  */
 final class NativeCiphers extends Provider {
@@ -27,14 +30,8 @@ final class NativeCiphers extends Provider {
 
     private static final String PACKAGE = "com.amazon.corretto.crypto.provider";
     private static final String AES_GCM = "AES/GCM/NoPadding";
-    private static final List<String> SIGNATURES = List.of(
-            "RSASSA-PSS",
-            "SHA256withRSA",
-            "SHA384withRSA",
-            "SHA512withRSA",
-            "SHA256withECDSA",
-            "SHA384withECDSA",
-            "SHA512withECDSA");
+    private static final List<String> RSA = List.of("RSASSA-PSS", "SHA256withRSA", "SHA384withRSA", "SHA512withRSA");
+    private static final List<String> ECDSA = List.of("SHA256withECDSA", "SHA384withECDSA", "SHA512withECDSA");
 
     /** Shorter keys do not suit every digest. The library notices that too late for TLS to choose another one. */
     private static final int RSA_BITS_MIN = 2048;
@@ -53,8 +50,11 @@ final class NativeCiphers extends Provider {
                 return new TlsKeyAgreement(KeyAgreement.getInstance("ECDH", library));
             }
         });
-        for (String algorithm : SIGNATURES) {
+        for (String algorithm : RSA) {
             putService(new Borrowed(library.getService("Signature", algorithm)));
+        }
+        for (String algorithm : ECDSA) {
+            putService(new Ecdsa(algorithm));
         }
     }
 
@@ -113,6 +113,27 @@ final class NativeCiphers extends Provider {
                 return new RecordCipher(Cipher.getInstance(AES_GCM, library));
             } catch (GeneralSecurityException e) {
                 throw new NoSuchAlgorithmException("the native library has no " + AES_GCM, e);
+            }
+        }
+    }
+
+    private final class Ecdsa extends Borrowed {
+        Ecdsa(String algorithm) {
+            super(library.getService("Signature", algorithm));
+        }
+
+        @Override
+        public boolean supportsParameter(Object key) {
+            return key instanceof ECPublicKey || super.supportsParameter(key);
+        }
+
+        @Override
+        public Object newInstance(@Nullable Object parameter) throws NoSuchAlgorithmException {
+            try {
+                return new NativeEcdsa(
+                        Signature.getInstance(getAlgorithm(), library), Signature.getInstance(getAlgorithm(), "SunEC"));
+            } catch (NoSuchProviderException e) {
+                throw new NoSuchAlgorithmException("the runtime has no ECDSA of its own", e);
             }
         }
     }

@@ -81,13 +81,13 @@ class NativeCiphersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"SHA256withRSA", "SHA256withECDSA"})
-    void shouldSignOnlyWithAdoptedKeysAndVerifyNothing(String algorithm) throws Exception {
+    void shouldSignOnlyWithAdoptedKeysAndVerifyOnlyEcdsa(String algorithm) throws Exception {
         KeyPair pair = algorithm.endsWith("RSA") ? KeyFiles.rsa() : KeyFiles.ec("secp256r1");
         PrivateKey adopted = ciphers.adopt(pair.getPrivate());
         Provider.Service service = ciphers.getService("Signature", algorithm);
         assertThat(service.supportsParameter(adopted)).isTrue();
         assertThat(service.supportsParameter(pair.getPrivate())).isFalse();
-        assertThat(service.supportsParameter(pair.getPublic())).isFalse();
+        assertThat(service.supportsParameter(pair.getPublic())).isEqualTo(algorithm.endsWith("ECDSA"));
 
         Signature signer = Signature.getInstance(algorithm, ciphers);
         signer.initSign(adopted);
