@@ -13,7 +13,7 @@ public final class Release {
     private Release() {}
 
     /** The four lines of {@code --version}, in etcd's form. */
-    static String versionText() {
+    public static String versionText() {
         return "etcd Version: " + ETCD_VERSION + "\nGit SHA: " + gitSha() + "\nGo Version: " + runtimeVersion()
                 + "\nGo OS/Arch: " + operatingSystem() + "/" + architecture() + "\n";
     }

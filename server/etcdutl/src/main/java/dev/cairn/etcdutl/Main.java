@@ -38,25 +38,6 @@ public final class Main implements Runnable {
     /** The exit status of a Go program that panics. */
     private static final int EXIT_PANIC = 2;
 
-    private static final List<Class<?>> COMMANDS = List.of(
-            AuditCommand.class,
-            BackupCommand.class,
-            CheckCommand.class,
-            CompletionCommand.class,
-            DefragCommand.class,
-            DoctorCommand.class,
-            DumpCommand.class,
-            ExportCommand.class,
-            HashKvCommand.class,
-            MemberCommand.class,
-            PreflightCommand.class,
-            QuotaCommand.class,
-            RecoverCommand.class,
-            SnapshotCommand.class,
-            TopCommand.class,
-            CommandLine.HelpCommand.class,
-            VersionCommand.class);
-
     @Option(
             names = {"-w", "--write-out"},
             scope = CommandLine.ScopeType.INHERIT,
@@ -117,6 +98,8 @@ public final class Main implements Runnable {
 
     /** Runs a command, and returns its exit status. */
     public static int run(String... arguments) {
+        // picocli would load and initialize these types, which only CobraSyntax and the commands parse.
+        System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
         Main main = new Main();
         CommandLine line = new CommandLine(main);
         commandsFor(CobraSyntax.firstCommand(line, arguments)).forEach(line::addSubcommand);
@@ -147,12 +130,30 @@ public final class Main implements Runnable {
 
     /** Building all commands takes longer than most of them run. Usage texts and the completion need them all. */
     private static List<Class<?>> commandsFor(String name) {
-        return COMMANDS.stream()
+        List<Class<?>> all = List.of(
+                AuditCommand.class,
+                BackupCommand.class,
+                CheckCommand.class,
+                CompletionCommand.class,
+                DefragCommand.class,
+                DoctorCommand.class,
+                DumpCommand.class,
+                ExportCommand.class,
+                HashKvCommand.class,
+                MemberCommand.class,
+                PreflightCommand.class,
+                QuotaCommand.class,
+                RecoverCommand.class,
+                SnapshotCommand.class,
+                TopCommand.class,
+                CommandLine.HelpCommand.class,
+                VersionCommand.class);
+        return all.stream()
                 .filter(type -> type != CompletionCommand.class && type != CommandLine.HelpCommand.class)
                 .filter(type -> type.getAnnotation(Command.class).name().equals(name))
                 .findFirst()
                 .<List<Class<?>>>map(List::of)
-                .orElse(COMMANDS);
+                .orElse(all);
     }
 
     /** Without a command, the tool prints its usage. */

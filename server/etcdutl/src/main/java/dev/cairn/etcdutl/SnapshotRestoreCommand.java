@@ -41,7 +41,6 @@ import picocli.CommandLine.Parameters;
         },
         mixinStandardHelpOptions = true)
 final class SnapshotRestoreCommand implements Callable<Integer> {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotRestoreCommand.class);
 
     @CommandLine.Spec
     private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -182,7 +181,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                     : RevisionBump.ofUndated(newest, now);
         });
         directory.write(raised, cluster, 0, progress);
-        LOG.atInfo()
+        log().atInfo()
                 .setMessage("raised the revision, and marked it as compacted")
                 .addKeyValue("first-revision", raised.startRevision())
                 .log();
@@ -231,7 +230,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 progress);
         directory.write(source, cluster, bumpRevision, progress);
         PointInTime plan = source.plan();
-        LOG.atInfo()
+        log().atInfo()
                 .setMessage("restored to point in time")
                 .addKeyValue("revision", plan.revision())
                 .addKeyValue("bumped-by", source.startRevision() - plan.revision())
@@ -278,9 +277,14 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         return given.hasMatchedOption("--bump-revision") || given.hasMatchedOption("--mark-compacted");
     }
 
+    /** Not a constant: the parser also creates this command for {@code snapshot status}, which needs no log. */
+    private static Logger log() {
+        return LoggerFactory.getLogger(SnapshotRestoreCommand.class);
+    }
+
     /** Logs with the messages that scripts search for. */
     private static void logStep(String message, String file, Path target, RestoredDirectory directory) {
-        LOG.atInfo()
+        log().atInfo()
                 .setMessage(message)
                 .addKeyValue("path", file)
                 .addKeyValue("wal-dir", directory.wal())

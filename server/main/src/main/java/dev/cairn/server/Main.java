@@ -6,6 +6,7 @@ import dev.cairn.config.CommandLine;
 import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.DiscoveryUrl;
 import dev.cairn.config.Outcome;
+import dev.cairn.config.Release;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.config.StartFields;
 import dev.cairn.config.StartupHint;
@@ -73,6 +74,12 @@ public final class Main {
 
     public static void main(String[] commandLine) throws InterruptedException {
         String[] arguments = ProcessName.adopt("etcd", commandLine);
+        if (List.of(arguments).equals(List.of("--version"))) {
+            // Scripts and probes ask for it, and preparing the process would take most of their time.
+            System.out.print(Release.versionText());
+            System.out.flush();
+            return;
+        }
         StartConfigurator.ownProcess();
         OutOfMemoryExit.install();
         StopSignals.install();
