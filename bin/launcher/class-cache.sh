@@ -1,5 +1,5 @@
 # Part of bin/etcd: finds and creates the class cache. Most of the JVM's start time is class loading, which the cache
-# saves. One cache serves all heap sizes, profiles and flags.
+# saves. One cache serves all heap sizes, profiles and flags, and also etcdutl.
 # shellcheck shell=sh
 
 # A cache contains code. It is used only if no one except root and this user can write to its directory.
@@ -92,6 +92,11 @@ conflict() {
     [ "${heap:-0}" -lt 32768 ] || echo 'a heap of 32 GiB or more'
 }
 
+# A tool says nothing, because scripts read its output, and it often runs as another user than the server.
+warn_of_cache() {
+    [ "$task" != serve ] || warn "not using a class cache: $1"
+}
+
 # Sets "archive" to the cache in the distribution or in the directory of this user, and "cache" to its directory. If
 # there is none, it fails, and "cache" is the place for a new one. Without such a place, "cache" is empty.
 find_cache() {
@@ -113,7 +118,7 @@ find_cache() {
         if [ -z "$reason" ]; then
             ! find_archive "$cache" || return 0
         elif has_archive "$cache"; then
-            warn "not using a class cache: it does not work with $reason"
+            warn_of_cache "it does not work with $reason"
             cache=''
             return 1
         fi
@@ -133,7 +138,7 @@ find_cache() {
                 die "failed to create the class cache: CAIRN_CACHE must be private and writable, without a colon"
             ;;
         background) ;;
-        *) [ -z "$reason" ] || warn "not using a class cache: $reason" ;;
+        *) [ -z "$reason" ] || warn_of_cache "$reason" ;;
     esac
     return 1
 }
@@ -255,7 +260,7 @@ choose_cache() {
         [ "$java_version" -ge 25 ] || cache_option=-XX:SharedArchiveFile=$archive
         # A cache that is not relocated stays in the page cache. Newer JDKs may not know the option.
         [ "$java_version" -gt 25 ] || tuning="$tuning -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
-    elif [ -n "$cache" ] && [ "$((memory - heap))" -ge 590 ]; then
+    elif [ "$task" = serve ] && [ -n "$cache" ] && [ "$((memory - heap))" -ge 590 ]; then
         # The server creates the cache once it serves. That takes a second JVM, for which there is room.
         cache_option=-Dcairn.cache.script=$home/bin/etcd
     fi

@@ -17,7 +17,6 @@ dist=$home
 find_java || die "no Java 17 or later found in JAVA_HOME, PATH and the default locations; set CAIRN_JAVA_HOME"
 find_libraries
 require_options
-[ "$main" = dev.cairn.server.Main ] || CAIRN_CACHE=off
 prepare_if_asked
 
 # From here on, options are split into words, and must not be expanded as patterns.

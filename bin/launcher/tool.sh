@@ -8,6 +8,9 @@ TOOL_BASE=56 TOOL_HEAP_MIN=16
 # All that a JVM without compilers takes to print a version or a help text, and the heap within that.
 TEXT_TOTAL=32 TEXT_HEAP=8
 
+# What the command does: "serve", print a "text", or the "work" of a tool. "fit_tool" sets it.
+task=serve
+
 # Lowers "room" to what a tool may take of a group. The arguments are its directory, and the files of limit and usage.
 # Fails if the group contains no member.
 measure_group() {
@@ -63,22 +66,27 @@ fit_tool() {
         *.etcdutl.Main:*) task=work ;;
         *) return 0 ;;
     esac
+    # A text is printed before optimized code pays off, and sooner than the JVM has loaded a class cache.
+    [ "$task" != text ] || profile=small CAIRN_CACHE=off
+    # The JVM copies tens of MiB of a class cache into its own memory, some of them into the heap.
+    [ "$memory" -ge 512 ] && [ "$heap" -ge 64 ] || CAIRN_CACHE=off
     # Where Linux kills a single process, it takes this one.
     { echo 1000 >/proc/self/oom_score_adj; } 2>/dev/null
     find_room
     [ -n "$room" ] || return 0
     if [ "$task" = text ]; then
         [ "$room" -ge "$TEXT_TOTAL" ] || refuse_tool
-        # The JVM would copy much of a class cache into its own memory.
-        heap=$TEXT_HEAP CAIRN_CACHE=off
-        enforced="-Xint -Xmx${heap}m -Xms${heap}m -Xmn1m -XX:-AlwaysPreTouch"
+        # The compiler saves two thirds of the time, and takes about 8 MiB.
+        [ "$room" -ge "$((2 * TEXT_TOTAL))" ] || enforced=-Xint
+        heap=$TEXT_HEAP
+        enforced="$enforced -Xmx${heap}m -Xms${heap}m -Xmn1m -XX:-AlwaysPreTouch"
         return
     fi
     # The other half is for network buffers and for the pages that LMDB has not written yet.
     fitting=$(((room - TOOL_BASE) / 2))
     [ "$fitting" -ge "$TOOL_HEAP_MIN" ] || refuse_tool
-    # The optimizing compiler takes tens of MiB at times.
-    [ "$room" -ge 512 ] || profile=small
+    # The optimizing compiler takes tens of MiB at times, as a class cache always does.
+    [ "$room" -ge 512 ] || profile=small CAIRN_CACHE=off
     [ "$heap" -gt "$fitting" ] || return 0
     heap=$fitting
     enforced="-Xmx${heap}m -Xms${TOOL_HEAP_MIN}m -XX:-AlwaysPreTouch"

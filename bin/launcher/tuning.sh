@@ -33,20 +33,24 @@ tune_collector() {
 
 # See docs/internals/decisions/0035-warm-up.md.
 tune_compilers() {
-    if [ "$profile" = small ]; then
-        tuning="$tuning -XX:TieredStopAtLevel=1"
-        [ "$java_version" -ne 25 ] || [ -z "$archive" ] || tuning="$tuning -XX:-AOTReplayTraining"
-        return
-    fi
-    # Less inlining shortens the warm-up, and does not reduce the throughput afterwards.
-    tuning="$tuning -XX:InlineSmallCode=500 -XX:MaxInlineLevel=8"
-    if [ "$java_version" -eq 25 ] && [ -n "$archive" ]; then
+    if [ "$java_version" -ne 25 ] || [ -z "$archive" ]; then
+        :
+    elif [ "$profile" = small ] || [ "$task" != serve ]; then
+        tuning="$tuning -XX:-AOTReplayTraining"
+    else
         # The methods that the training run compiled first get code without profiling. They are profiled and optimized
         # after 8,192 calls. Methods that the run only inlined are not held back.
         tuning="$tuning -XX:Tier2InvokeNotifyFreqLog=13 -XX:Tier2BackedgeNotifyFreqLog=16 -XX:Tier0ProfileDelayFactor=1"
     fi
-    # With less than a core, the compilers use up the quota that the start needs. So methods must run more often first.
-    if [ "${millicores:-1000}" -lt 1000 ]; then
+    if [ "$profile" = small ]; then
+        tuning="$tuning -XX:TieredStopAtLevel=1"
+        return
+    fi
+    # Less inlining shortens the warm-up, and does not reduce the throughput afterwards.
+    tuning="$tuning -XX:InlineSmallCode=500 -XX:MaxInlineLevel=8"
+    # With less than a core, the compilers use up the quota that the start needs, and a tool ends before most of their
+    # work pays off. So methods must run more often first.
+    if [ "${millicores:-1000}" -lt 1000 ] || [ "$task" = work ]; then
         tuning="$tuning -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500"
         tuning="$tuning -XX:Tier3CompileThreshold=6000"
         tuning="$tuning -XX:Tier0InvokeNotifyFreqLog=9 -XX:Tier0BackedgeNotifyFreqLog=12"

@@ -98,7 +98,7 @@ class ImageTest(ContainerTest):
         self.assertEqual(self.run_to_end(*self.fake_java("cat /proc/self/oom_score_adj"), IMAGE, "etcdutl"), "1000")
 
     def test_says_why_its_class_cache_is_not_used(self):
-        log = self.run_to_end(IMAGE, "sh", "-c", "touch /opt/cairn/lib/cairn.jar && etcd --version >/dev/null")
+        log = self.run_to_end(IMAGE, "sh", "-c", "touch /opt/cairn/lib/cairn.jar && etcd --name=m --version >/dev/null")
         self.assertRegex(json.loads(log)["msg"], "not using a class cache: .*cairn.jar has changed")
 
     def test_fails_its_health_check_only_if_the_server_is_unhealthy(self):

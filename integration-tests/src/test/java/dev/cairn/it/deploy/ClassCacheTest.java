@@ -119,8 +119,9 @@ class ClassCacheTest {
         }
         for (String options :
                 List.of("-XX:MaxRAM=2g", "-XX:MaxRAM=128m", "-Xms64m", "-XX:+UseParallelGC", "-XX:+UseG1GC")) {
+            // With another flag before it, the script takes this for the start of a server.
             Command.Result start = Command.start(
-                            List.of(Programs.ours().toString(), "--version"),
+                            List.of(Programs.ours().toString(), "--name=m", "--version"),
                             variables(options + " -Xlog:class+load"),
                             directory)
                     .await(LIMIT);
@@ -141,6 +142,18 @@ class ClassCacheTest {
                     .asString()
                     .contains("shared objects file");
         }
+        Command.Result tool = Command.start(
+                        List.of(Programs.ours() + "utl", "snapshot", "--help"),
+                        variables("-Xlog:class+load"),
+                        directory)
+                .await(LIMIT);
+        assertThat(tool.success())
+                .contains("Manages snapshot files.", "dev.cairn.files.ProcessName source: shared objects file");
+        assertThat(tool.err()).isEmpty();
+        // The cache would not fit into this heap.
+        Command.start(List.of(Programs.ours() + "utl", "snapshot", "--help"), variables("-Xmx8m"), directory)
+                .await(LIMIT)
+                .success();
         assertDamageCostsOnlyTime();
     }
 

@@ -158,6 +158,31 @@ class JvmOptionsTest {
         assertThat(print(variable, "-Xshare:off").err()).doesNotContain("cairn.cache.script");
     }
 
+    /** A tool keeps the optimizing compiler, without which a large restore takes half as long again. */
+    @ParameterizedTest
+    @CsvSource({"' --version', 1, 5000", "utl version, 1, 5000", "utl hashkv, 4, 50000"})
+    void shouldCompileLessForAShortCommand(String command, String tier, String threshold) {
+        Command.Result result = print("CAIRN_JAVA_OPTS", "", "sh", "-c", "exec \"$0\"" + command);
+        assertThat(flag(result, "TieredStopAtLevel")).isEqualTo(tier);
+        assertThat(flag(result, "Tier4InvocationThreshold")).isEqualTo(threshold);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "' --version', config.Options",
+        "utl version, etcdutl.DefragCommand",
+        "utl snapshot status none, logback.classic.Logger"
+    })
+    void shouldNotLoadWhatAShortCommandDoesNotNeed(String command, String unneeded) {
+        List<String> line =
+                List.of("sh", "-c", "exec \"$0\"" + command, Programs.ours().toString());
+        Map<String, String> variables =
+                Map.of("CAIRN_CACHE", "off", "CAIRN_JAVA_OPTS", "-Xlog:class+load -XX:-DisplayVMOutputToStderr");
+        assertThat(Command.start(line, variables, directory).await(LIMIT).out())
+                .contains(".Main source")
+                .doesNotContain(unneeded + " source", "java.sql.");
+    }
+
     @Test
     void shouldUseTheParallelCollectorIfAsked() {
         assertThat(flag(print("CAIRN_GC", "parallel"), "UseParallelGC")).isEqualTo("true");
@@ -196,6 +221,11 @@ class JvmOptionsTest {
         assertThat(result.exit()).as(result.err()).isZero();
         assertThat(result.out() + result.err()).contains(text);
         assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(8);
+        assertThat(flag(result, "UseCompiler")).isEqualTo("false");
+        assertThat(flag(
+                        runInPod(2, 440, 0, command, "-XX:+PrintFlagsFinal -XX:-DisplayVMOutputToStderr"),
+                        "UseCompiler"))
+                .isEqualTo("true");
 
         assertThat(runInPod(2, 490, 0, command, "").err()).contains("uses 490 of 512 MiB");
     }

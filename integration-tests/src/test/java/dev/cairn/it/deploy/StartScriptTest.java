@@ -344,6 +344,28 @@ class StartScriptTest {
         assertThat(result.err()).isEmpty();
     }
 
+    @Test
+    void shouldGiveAToolTheClassCacheOnlyIfItIsReady() throws Exception {
+        Path java = java("java", "25.0.1");
+        Map<String, String> variables =
+                Map.of("CAIRN_JAVA_HOME", java.toString(), "CAIRN_CACHE", "", "CAIRN_PROFILE", "");
+        String etcd = distribution.resolve("bin/etcd").toString();
+        String tool = distribution.resolve("bin/etcdutl").toString();
+        assertThat(start(variables, tool, "doctor").success()).doesNotContain("AOTCache", "cairn.cache.script");
+        assertThat(caches(distribution.resolve("cache"))).isEmpty();
+
+        startWith(java, distribution, "CAIRN_PREPARE=yes").success();
+        assertThat(start(variables, tool, "doctor").success()).contains("-XX:AOTCache=", "-XX:-AOTReplayTraining");
+        assertThat(start(variables, etcd).success()).contains("-XX:AOTCache=").doesNotContain("AOTReplayTraining");
+        assertThat(start(variables, tool, "version").success()).doesNotContain("AOTCache");
+        assertThat(start(variables, etcd, "--version").success()).doesNotContain("AOTCache");
+
+        Files.setPosixFilePermissions(distribution.resolve("cache"), PosixFilePermissions.fromString("rwxrwxrwx"));
+        Command.Result unusable = start(variables, tool, "doctor");
+        assertThat(unusable.success()).doesNotContain("AOTCache");
+        assertThat(unusable.err()).isEmpty();
+    }
+
     private static void assertUnused(Command.Result result, String reason) {
         assertThat(result.success()).doesNotContain("AOTCache", "SharedArchiveFile");
         assertThat(result.err()).hasLineCount(1).contains("not using a class cache", reason);
