@@ -14,16 +14,22 @@ import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.MemberPromoteRequest;
 import dev.cairn.testing.Ports;
+import dev.cairn.testing.tls.Authority;
 import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
+import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Users and tokens where more than one member is involved. */
 @Tag("slow")
@@ -77,18 +83,62 @@ class ClusterAuthTest {
         try (var etcd = three().option("strict-reconfig-check", "false").start();
                 var root = new TestClient(etcd.followers().get(0))) {
             root.enableAuthAndLogIn();
-            ClusterGrpc.ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(root.channel());
-            long learner = cluster.memberAdd(MemberAddRequest.newBuilder()
-                            .addPeerURLs("http://127.0.0.1:" + Ports.next())
-                            .setIsLearner(true)
-                            .build())
-                    .getMember()
-                    .getID();
+            long learner = addLearner(root);
 
-            assertThatThrownBy(() -> cluster.memberPromote(
-                            MemberPromoteRequest.newBuilder().setID(learner).build()))
-                    .hasMessageContaining("in sync with leader");
+            assertThatThrownBy(() -> promote(root, learner)).hasMessageContaining("in sync with leader");
         }
+    }
+
+    /** A certificate cannot be forwarded. With etcd, such a promotion times out. */
+    @Test
+    void shouldForwardThePromotionOfAnAdministratorWithACertificate(@TempDir Path directory) throws Exception {
+        Authority authority = new Authority();
+        authority.write(directory.resolve("ca.crt"));
+        for (String name : List.of("member", "root", "app")) {
+            Authority.write(
+                    authority.issue(name, "127.0.0.1", "localhost"),
+                    directory.resolve(name + ".crt"),
+                    directory.resolve(name + ".key"));
+        }
+        try (var etcd = three().option("strict-reconfig-check", "false")
+                        .option("cert-file", directory.resolve("member.crt").toString())
+                        .option("key-file", directory.resolve("member.key").toString())
+                        .option("trusted-ca-file", directory.resolve("ca.crt").toString())
+                        .option("client-cert-auth", "true")
+                        .start();
+                var login = new TestClient(etcd.leader(), certificate(directory, "root"));
+                var root = new TestClient(etcd.followers().get(0), certificate(directory, "root"));
+                var app = new TestClient(etcd.followers().get(0), certificate(directory, "app"))) {
+            login.enableAuthAndLogIn();
+            long learner = addLearner(login);
+
+            assertThatThrownBy(() -> promote(root, learner)).hasMessageContaining("in sync with leader");
+            assertThatThrownBy(() -> promote(app, learner)).hasMessageContaining("user name not found");
+        }
+    }
+
+    private static ChannelCredentials certificate(Path directory, String name) throws IOException {
+        return TlsChannelCredentials.newBuilder()
+                .trustManager(directory.resolve("ca.crt").toFile())
+                .keyManager(
+                        directory.resolve(name + ".crt").toFile(),
+                        directory.resolve(name + ".key").toFile())
+                .build();
+    }
+
+    private static long addLearner(TestClient client) {
+        return ClusterGrpc.newBlockingStub(client.channel())
+                .memberAdd(MemberAddRequest.newBuilder()
+                        .addPeerURLs("http://127.0.0.1:" + Ports.next())
+                        .setIsLearner(true)
+                        .build())
+                .getMember()
+                .getID();
+    }
+
+    private static void promote(TestClient client, long learner) {
+        ClusterGrpc.newBlockingStub(client.channel())
+                .memberPromote(MemberPromoteRequest.newBuilder().setID(learner).build());
     }
 
     /** The password is the name. */

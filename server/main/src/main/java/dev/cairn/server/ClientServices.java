@@ -9,7 +9,6 @@ import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.LeadershipTransfer;
-import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.thread.DelayedTasks;
 import dev.cairn.member.thread.Duty;
@@ -191,7 +190,7 @@ final class ClientServices {
     }
 
     /** Handles promotions that other members forward for their clients. */
-    Promotion promotion() {
+    MemberPromotion promotion() {
         return new MemberPromotion(reconfiguration, access);
     }
 

@@ -8,7 +8,6 @@ import dev.cairn.member.Replication;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.member.membership.Cluster;
-import dev.cairn.member.membership.Promotion;
 import dev.cairn.proto.EtcdVersion;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.Router;
@@ -19,7 +18,8 @@ import java.util.List;
 final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
-    static HttpHandler of(ServerResources resources, MemberCore core, Promotion promotion, List<Extension> extensions) {
+    static HttpHandler of(
+            ServerResources resources, MemberCore core, PeerHandlers.Promoter promotion, List<Extension> extensions) {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();

@@ -29,7 +29,8 @@ final class ForwardedPromotion implements Promotion {
     @Override
     public void promote(long memberId, @Nullable String token, Completion<List<Member>> completion) {
         String path = PeerHandlers.PROMOTE + Long.toUnsignedString(memberId);
-        Map<String, String> headers = token == null ? Map.of() : Map.of("Authorization", token);
+        Map<String, String> headers =
+                token == null ? Map.of(MemberPromotion.PERMITTED, "true") : Map.of("Authorization", token);
         requests.new Request(path, headers, new byte[0], completion) {
             @Override
             boolean onReply(String url, PeerClient.@Nullable Reply reply) {

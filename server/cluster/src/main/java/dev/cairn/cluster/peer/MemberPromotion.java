@@ -5,17 +5,20 @@ import dev.cairn.member.access.Access;
 import dev.cairn.member.access.CallerIdentity;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.proto.etcdserverpb.MemberPromoteRequest;
+import dev.cairn.transport.http.HttpRequest;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Handles promotions that another member forwards for its client, and checks the permissions of that client's token.
- * Thread-safe; never blocks.
+ * Handles promotions that another member forwards for its client, and checks the permissions of that client's token. A
+ * certificate cannot be forwarded, so the member that has seen it vouches for its client. That grants nothing new,
+ * because a peer can also propose the promotion itself. Thread-safe; never blocks.
  */
-public final class MemberPromotion implements Promotion {
+public final class MemberPromotion implements PeerHandlers.Promoter {
+    /** The header with which a member says that its client has no token, and that it has checked the permission. */
+    static final String PERMITTED = "x-cairn-permitted";
+
     private final Reconfiguration reconfiguration;
     private final Access access;
 
@@ -25,7 +28,14 @@ public final class MemberPromotion implements Promotion {
     }
 
     @Override
-    public void promote(long memberId, @Nullable String token, Completion<List<Member>> completion) {
+    public void promote(long memberId, HttpRequest forwarded, Completion<List<Member>> completion) {
+        Runnable promote =
+                () -> reconfiguration.promote(memberId, completion.after(view -> completion.complete(view.members())));
+        if (forwarded.header(PERMITTED) != null) {
+            promote.run();
+            return;
+        }
+        String token = forwarded.header("authorization");
         MemberPromoteRequest request =
                 MemberPromoteRequest.newBuilder().setID(memberId).build();
         // Members of etcd forward the header that their client sent; an empty one means that the client sent none.
@@ -34,7 +44,6 @@ public final class MemberPromotion implements Promotion {
                 Operation.MEMBER_PROMOTE,
                 request,
                 new CallerIdentity(given, null, Runnable::run),
-                completion.after(who -> reconfiguration.promote(
-                        memberId, completion.after(view -> completion.complete(view.members())))));
+                completion.after(who -> promote.run()));
     }
 }

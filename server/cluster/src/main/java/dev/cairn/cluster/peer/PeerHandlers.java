@@ -9,7 +9,6 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.member.membership.Promotion;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.EtcdError;
@@ -50,10 +49,15 @@ public final class PeerHandlers {
     private static final String DOWNGRADE_ENABLED = "/downgrade/enabled";
     private static final String PROBING = "/raft/probing";
 
+    /** Carries out a promotion that another member has forwarded in this request. */
+    public interface Promoter {
+        void promote(long memberId, HttpRequest request, Completion<List<Member>> completion);
+    }
+
     private final Cluster cluster;
     private final LocalHashes hashes;
     private final ReadGate reads;
-    private final Promotion promotion;
+    private final Promoter promotion;
     private final Executor fullScans;
     private final BooleanSupplier isReplica;
 
@@ -65,7 +69,7 @@ public final class PeerHandlers {
             Cluster cluster,
             LocalHashes hashes,
             ReadGate reads,
-            Promotion promotion,
+            Promoter promotion,
             Executor fullScans,
             BooleanSupplier isReplica) {
         this.cluster = cluster;
@@ -110,20 +114,19 @@ public final class PeerHandlers {
             return completedFuture(
                     withClusterId(HttpResponse.plain(404, "member " + text + " not found in cluster\n")));
         }
-        String token = request.header("authorization");
         CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
         Completion<List<Member>> promoted = Completion.of(
                 members -> answer.complete(withClusterId(HttpResponse.json(200, json(members)))), error -> {
                     LOG.atWarn()
                             .setMessage("failed to promote a member")
                             .addKeyValue("member-id", MemberIdentity.hex(id))
-                            .addKeyValue("error", error.asException().toString())
+                            .addKeyValue("error", error.message())
                             .log();
                     answer.complete(withClusterId(refusal(error)));
                 });
         // Only the leader knows the progress of a learner. A member that was paused may no longer be the leader, so
         // leadership is confirmed first.
-        reads.await(promoted.after(index -> promotion.promote(id, token, promoted)));
+        reads.await(promoted.after(index -> promotion.promote(id, request, promoted)));
         return answer;
     }
 

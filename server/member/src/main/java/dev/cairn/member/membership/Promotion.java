@@ -13,7 +13,7 @@ public interface Promotion {
      * Completes with the members after the promotion. Fails with the leader's error; a follower also with NO_LEADER or
      * TIMEOUT.
      *
-     * @param token the client's token; null when there is none
+     * @param token the client's token; null when there is none. The caller has checked the client's permission
      */
     void promote(long memberId, @Nullable String token, Completion<List<Member>> completion);
 }
