@@ -100,7 +100,14 @@ class ProductionGuideTest {
     }
 
     private void setUp() {
-        admin.shell(page.commands("cat >issue") + page.commands("./issue m1"));
+        String createAuthorities = page.commands("cat >issue");
+        admin.shell(createAuthorities + page.commands("./issue m1"));
+        // A second run must keep the CAs, or the cluster would trust no later certificate.
+        admin.shell(createAuthorities);
+        assertThat(
+                        admin.shell(
+                                "cd ~/etcd-ca && ./issue named 127.0.0.1 etcd.example && openssl x509 -text -in named/server.crt"))
+                .contains("IP Address:127.0.0.1, DNS:etcd.example");
         Stream.of("NAME=m1", "/etc/default/etcd", "~/etcd.sh")
                 .map(page::commands)
                 .forEach(configuration::add);
