@@ -168,6 +168,8 @@ public final class Gateway implements HttpHandler {
             CompletableFuture<HttpResponse> response) {
         if (Routes.waitsWithoutLimit(method)) {
             connection.endWithInput();
+        } else {
+            connection.endSoonAfterInput();
         }
         GatewayCall<Q, ?> call;
         if (method.getType().serverSendsOneMessage()) {

@@ -45,4 +45,10 @@ public interface HttpConnection {
      * gone, because the two cannot be told apart.
      */
     default void endWithInput() {}
+
+    /**
+     * Declares that the request may take long to compute. A client of HTTP/1 that closes its sending side then counts as
+     * gone, unless its response begins soon.
+     */
+    default void endSoonAfterInput() {}
 }

@@ -30,8 +30,9 @@ final class Http1Exchange implements HttpConnection {
     private @Nullable Runnable lost;
 
     private boolean endsWithInput;
+    private boolean endsSoonAfterInput;
 
-    /** @param onEndsWithInput runs when the handler calls {@link #endWithInput} */
+    /** @param onEndsWithInput runs when the handler calls {@link #endWithInput} or {@link #endSoonAfterInput} */
     Http1Exchange(
             ChannelHandlerContext ctx,
             ConnectionMemory memory,
@@ -65,6 +66,13 @@ final class Http1Exchange implements HttpConnection {
     /** Whether the request cannot go on once the client has closed its sending side. */
     boolean needsInput() {
         return endsWithInput || (arriving != null && !arriving.isComplete());
+    }
+
+    /** Whether the request is to end soon after the client has closed its sending side. True at most once. */
+    boolean takeGrace() {
+        boolean due = endsSoonAfterInput;
+        endsSoonAfterInput = false;
+        return due;
     }
 
     /** The response is complete, so its handler is told nothing more. */
@@ -134,6 +142,12 @@ final class Http1Exchange implements HttpConnection {
     @Override
     public void endWithInput() {
         endsWithInput = true;
+        onEndsWithInput.accept(ctx);
+    }
+
+    @Override
+    public void endSoonAfterInput() {
+        endsSoonAfterInput = true;
         onEndsWithInput.accept(ctx);
     }
 }

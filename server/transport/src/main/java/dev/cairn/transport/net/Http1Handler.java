@@ -58,7 +58,8 @@ import org.jspecify.annotations.Nullable;
  * response in progress is still sent, but a stream that may never end is cut, and its handler is notified.
  *
  * <p>A client that closes its sending side still gets the responses to its complete requests. It looks like a client
- * that has gone, so requests that may wait without limit end then ({@link HttpConnection#endWithInput}).
+ * that has gone, so requests that may wait without limit end then ({@link HttpConnection#endWithInput}), and those
+ * that may take long to compute end a second later ({@link HttpConnection#endSoonAfterInput}).
  *
  * <p>A streamed response is written to a {@link ChunkedBody} or a {@link WebSocketBody}, and its sender is notified
  * when a full socket has room again.
@@ -68,6 +69,8 @@ final class Http1Handler extends ChannelDuplexHandler {
     private static final int PIPELINED_MAX = 1024;
 
     private static final long IDLE_LIMIT_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    private static final long GRACE_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
     private enum State {
         /** No request is in progress. Requests may be queued while the socket is full. */
@@ -163,9 +166,19 @@ final class Http1Handler extends ChannelDuplexHandler {
         }
         if (state == State.WEB_SOCKET || (current != null && current.needsInput())) {
             ctx.close();
+        } else if (current != null && current.takeGrace()) {
+            Http1Exchange exchange = current;
+            ctx.executor().schedule(() -> closeUnlessAnswered(ctx, exchange), GRACE_MILLIS, TimeUnit.MILLISECONDS);
         } else if (state == State.IDLE && waiting.isEmpty()) {
             state = State.CLOSING;
             ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+        }
+    }
+
+    /** A streamed response needs no limit, because its next write fails if the client has gone. */
+    private void closeUnlessAnswered(ChannelHandlerContext ctx, Http1Exchange exchange) {
+        if (exchange.equals(current) && !exchange.isStreaming()) {
+            ctx.close();
         }
     }
 

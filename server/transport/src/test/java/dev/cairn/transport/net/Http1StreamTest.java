@@ -75,6 +75,12 @@ class Http1StreamTest {
             if (received.query().equals("endless")) {
                 Objects.requireNonNull(received.connection()).endWithInput();
             }
+            if (received.query().equals("long")) {
+                Objects.requireNonNull(received.connection()).endSoonAfterInput();
+            }
+            if (received.path().equals("/never")) {
+                return new CompletableFuture<>();
+            }
             if (received.path().equals("/late")) {
                 return new CompletableFuture<HttpResponse>()
                         .completeOnTimeout(HttpResponse.streamed(200, new Parts(parts)), 200, TimeUnit.MILLISECONDS);
@@ -152,6 +158,32 @@ class Http1StreamTest {
             assertThat(head(in)).startsWith("HTTP/1.1 200 OK");
             assertThat(chunks(in)).isEqualTo((long) parts * PART_BYTES);
             assertThat(in.read()).isNegative();
+        }
+    }
+
+    @Test
+    void shouldEndALongRequestWhoseClientHasClosedItsSocket() throws Exception {
+        connect(0, "GET /never?long HTTP/1.1\r\nHost: x\r\n\r\n").close();
+
+        assertThat(lost.get(20, TimeUnit.SECONDS)).isTrue();
+    }
+
+    /** The second connection shows when the grace of the first is over. */
+    @Test
+    void shouldNotEndALongRequestWhoseResponseHasBegun() throws Exception {
+        int parts = 512;
+        try (Socket socket = connect(parts, "GET /parts?long HTTP/1.1\r\nHost: x\r\n\r\n");
+                Socket later = new Socket(socket.getInetAddress(), socket.getPort())) {
+            socket.shutdownOutput();
+            paused.await();
+            later.getOutputStream()
+                    .write("GET /never?long HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            later.shutdownOutput();
+            assertThat(later.getInputStream().read()).isNegative();
+
+            InputStream in = new BufferedInputStream(socket.getInputStream());
+            assertThat(head(in)).startsWith("HTTP/1.1 200 OK");
+            assertThat(chunks(in)).isEqualTo((long) parts * PART_BYTES);
         }
     }
 
