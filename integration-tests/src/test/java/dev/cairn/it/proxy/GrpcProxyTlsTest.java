@@ -129,6 +129,21 @@ class GrpcProxyTlsTest {
     }
 
     @Test
+    void shouldNotExpectItsCertificateToCoverTheAddressOfItsListener() throws Exception {
+        Authority.write(authority.issue("proxy", "proxy.test"), file("proxy.pem"), file("proxy.key"));
+        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory.resolve("plain"));
+                ProxyProcess proxy = ProxyProcess.start(
+                        Programs.ours(),
+                        "grpc-proxy",
+                        directory,
+                        "--endpoints=" + server.target(),
+                        "--cert-file=" + file("proxy.pem"),
+                        "--key-file=" + file("proxy.key"))) {
+            assertThat(proxy.log()).doesNotContain("certificate is not valid");
+        }
+    }
+
+    @Test
     void shouldNotTrustMembersOfAnotherAuthority() throws Exception {
         try (ServerProcess server = secured();
                 ProxyProcess distrusting = ProxyProcess.start(

@@ -47,7 +47,8 @@ record PortSettings(FlagValues values, Names names) {
         List<String> flags = new ArrayList<>(List.of(
                 "--data-dir=" + values.text("data-dir"),
                 "--listen-client-urls=" + url,
-                "--advertise-client-urls=" + url,
+                // Only the host counts. With https, the certificate would be expected to cover the listener's address.
+                "--advertise-client-urls=http://" + address,
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--initial-advertise-peer-urls=http://127.0.0.1:0",
                 "--initial-cluster=default=http://127.0.0.1:0",

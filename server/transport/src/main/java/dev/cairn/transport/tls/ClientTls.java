@@ -41,16 +41,18 @@ public final class ClientTls {
             if (!anyTls(config)) {
                 return null;
             }
-            return open(new TlsSettings(
-                    TlsPath.of("auto-tls", generated.certificateFile()),
-                    TlsPath.of("auto-tls", generated.keyFile()),
-                    null,
-                    null,
-                    false,
-                    List.of(),
-                    List.of(),
-                    config.cipherSuites(),
-                    protocols(config)));
+            return open(
+                    new TlsSettings(
+                            TlsPath.of("auto-tls", generated.certificateFile()),
+                            TlsPath.of("auto-tls", generated.keyFile()),
+                            null,
+                            null,
+                            false,
+                            List.of(),
+                            List.of(),
+                            config.cipherSuites(),
+                            protocols(config)),
+                    List.of());
         }
         if (!given || !anyTls(config)) {
             return null;
@@ -62,16 +64,18 @@ public final class ClientTls {
         checkOwnClientCertificate(config);
         PeerTls.checkExclusive(config.clientCertAllowedCns(), config.clientCertAllowedHostnames());
         TlsPath trusted = TlsPath.of("trusted-ca-file", config.trustedCaFile());
-        return open(new TlsSettings(
-                certificate,
-                key,
-                trusted,
-                TlsPath.of("client-crl-file", config.clientCrlFile()),
-                config.clientCertAuth() || trusted != null,
-                config.clientCertAllowedHostnames(),
-                config.clientCertAllowedCns(),
-                config.cipherSuites(),
-                protocols(config)));
+        return open(
+                new TlsSettings(
+                        certificate,
+                        key,
+                        trusted,
+                        TlsPath.of("client-crl-file", config.clientCrlFile()),
+                        config.clientCertAuth() || trusted != null,
+                        config.clientCertAllowedHostnames(),
+                        config.clientCertAllowedCns(),
+                        config.cipherSuites(),
+                        protocols(config)),
+                servesClientsWithTls(config) ? config.advertiseClientUrls() : List.of());
     }
 
     /** The certificate of {@code --auto-tls}. */
@@ -89,8 +93,8 @@ public final class ClientTls {
         }
     }
 
-    private static ServerTls open(TlsSettings settings) throws TlsException {
-        ServerTls tls = new ServerTls(settings);
+    private static ServerTls open(TlsSettings settings, List<EtcdUrl> advertised) throws TlsException {
+        ServerTls tls = new ServerTls(settings, advertised);
         LOG.atInfo()
                 .setMessage("starting with client TLS")
                 .addKeyValue("cert-file", settings.certificate().path())
@@ -149,9 +153,13 @@ public final class ClientTls {
     }
 
     static boolean anyTls(ServerConfig config) {
-        return config.listenClientUrls().stream().anyMatch(EtcdUrl::tls)
-                || config.listenClientHttpUrls().stream().anyMatch(EtcdUrl::tls)
+        return servesClientsWithTls(config)
                 || config.listenMetricsUrls().stream().anyMatch(EtcdUrl::tls);
+    }
+
+    private static boolean servesClientsWithTls(ServerConfig config) {
+        return config.listenClientUrls().stream().anyMatch(EtcdUrl::tls)
+                || config.listenClientHttpUrls().stream().anyMatch(EtcdUrl::tls);
     }
 
     private static List<String> hosts(ServerConfig config) {

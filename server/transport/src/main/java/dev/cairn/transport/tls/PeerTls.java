@@ -60,7 +60,7 @@ public final class PeerTls {
                     List.of(),
                     List.of());
             return new PeerTls(
-                    open(settings),
+                    open(settings, List.of()),
                     DialTls.builder()
                             .identity(settings.certificate(), settings.key())
                             .verifies(false)
@@ -91,7 +91,10 @@ public final class PeerTls {
                 config.peerClientCertAuth() || trusted != null,
                 config.peerCertAllowedHostnames(),
                 config.peerCertAllowedCns());
-        ServerTls listeners = open(settings);
+        // After a discovery by DNS without a CA file, the peers expect the domain instead of the host.
+        boolean byHost = config.listenPeerUrls().stream().anyMatch(EtcdUrl::tls)
+                && (config.discoverySrv().isEmpty() || trusted != null);
+        ServerTls listeners = open(settings, byHost ? config.initialAdvertisePeerUrls() : List.of());
         return new PeerTls(
                 listeners,
                 DialTls.builder()
@@ -151,8 +154,8 @@ public final class PeerTls {
                 ClientTls.protocols(config));
     }
 
-    private static ServerTls open(TlsSettings settings) throws TlsException {
-        ServerTls tls = new ServerTls(settings);
+    private static ServerTls open(TlsSettings settings, List<EtcdUrl> advertised) throws TlsException {
+        ServerTls tls = new ServerTls(settings, advertised);
         LOG.atInfo()
                 .setMessage("starting with peer TLS")
                 .addKeyValue("cert-file", settings.certificate().path())

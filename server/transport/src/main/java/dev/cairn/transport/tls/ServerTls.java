@@ -1,8 +1,11 @@
 package dev.cairn.transport.tls;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.crypto.AllowedNames;
 import dev.cairn.crypto.CertificateVerifier;
+import dev.cairn.crypto.HostNames;
+import dev.cairn.crypto.ParsedCertificate;
 import dev.cairn.crypto.ProcessTls;
 import dev.cairn.crypto.RevokedSerials;
 import dev.cairn.crypto.tls.Certificates;
@@ -12,6 +15,7 @@ import dev.cairn.crypto.tls.TlsIdentity;
 import dev.cairn.crypto.tls.TlsPath;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.net.InetAddress;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
@@ -28,6 +32,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates the TLS engine of each new connection from the current files: certificate, key, authorities and revocations
@@ -40,6 +46,8 @@ import org.jspecify.annotations.Nullable;
  * refusal, all sessions are dropped when the files change, and when the certificate of one of them expires.
  */
 public final class ServerTls {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
+
     /** The context for one state of certificate, key and authorities. Thread-safe. */
     private static final class Loaded {
         private final TlsIdentity identity;
@@ -106,16 +114,22 @@ public final class ServerTls {
     }
 
     private final TlsSettings settings;
+    private final List<EtcdUrl> advertised;
     private final ReloadedFiles<Loaded> loaded;
     private final ReloadedFiles<RevokedSerials> revocations;
 
     /** Null if clients need no certificates. */
     private final @Nullable RevocationWatch watch;
 
-    /** @throws TlsException what is wrong, and with which file */
-    ServerTls(TlsSettings settings) throws TlsException {
+    /**
+     * @param advertised the URLs against which others verify the certificate. One that it does not cover causes a
+     *     warning, and never a refusal, because a proxy may end TLS, and clients may expect another name.
+     * @throws TlsException what is wrong, and with which file
+     */
+    ServerTls(TlsSettings settings, List<EtcdUrl> advertised) throws TlsException {
         ProcessTls.beforeHandshakes();
         this.settings = settings;
+        this.advertised = advertised;
         this.loaded = new ReloadedFiles<>(settings.files(), this::load);
         TlsPath crl = settings.crl();
         this.revocations = new ReloadedFiles<>(
@@ -215,10 +229,34 @@ public final class ServerTls {
                     Certificates.authorities(files.get(settings.bundle())),
                     new AllowedNames(settings.hostNames(), settings.commonNames()));
         }
+        if (identity.certificate() instanceof ParsedCertificate certificate) {
+            warnOfUncoveredUrls(certificate);
+        }
         try {
             return new Loaded(settings, identity, verifier);
         } catch (GeneralSecurityException e) {
             throw new TlsException("failed to set up TLS: " + e.getMessage(), e);
         }
+    }
+
+    private void warnOfUncoveredUrls(ParsedCertificate certificate) {
+        List<String> names = Stream.concat(certificate.hosts().stream(), certificate.addresses().stream())
+                .toList();
+        for (EtcdUrl url : advertised) {
+            if (url.tls() && !url.unixSocket() && !isUnspecified(url) && !HostNames.match(certificate, url.host())) {
+                LOG.atWarn()
+                        .setMessage("certificate is not valid for an advertised URL; whoever verifies it against that"
+                                + " URL cannot connect")
+                        .addKeyValue("cert-file", settings.certificate().path())
+                        .addKeyValue("valid-for", names)
+                        .addKeyValue("advertised-url", url.text())
+                        .log();
+            }
+        }
+    }
+
+    private static boolean isUnspecified(EtcdUrl url) {
+        InetAddress address = HostNames.address(url.host());
+        return address != null && address.isAnyLocalAddress();
     }
 }

@@ -46,16 +46,18 @@ class RevocationWatchTest {
     private void connect(Authority.Issued presented) throws Exception {
         Authority.write(authority.issue("member"), directory.resolve("cert"), directory.resolve("key"));
         Files.writeString(directory.resolve("ca"), other.pem() + authority.pem());
-        ServerTls tls = new ServerTls(new TlsSettings(
-                path("cert"),
-                path("key"),
-                path("ca"),
-                null,
-                true,
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of("TLSv1.3")));
+        ServerTls tls = new ServerTls(
+                new TlsSettings(
+                        path("cert"),
+                        path("key"),
+                        path("ca"),
+                        null,
+                        true,
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of("TLSv1.3")),
+                List.of());
         SSLEngine dialling = authority.context(presented).createSSLEngine();
         dialling.setUseClientMode(true);
         SslHandler server = new SslHandler(tls.engine(List.of()));

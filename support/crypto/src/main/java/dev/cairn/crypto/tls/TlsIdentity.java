@@ -49,7 +49,7 @@ public final class TlsIdentity extends X509ExtendedKeyManager {
     }
 
     /** The first certificate of the chain. */
-    X509Certificate certificate() {
+    public X509Certificate certificate() {
         return chain[0];
     }
 
