@@ -43,6 +43,9 @@ final class Peer {
     private final SnapshotSender snapshots;
     private final Prober prober;
 
+    /** The peer URLs in the peer's latest request for a stream, separated by commas. */
+    private volatile String advertised = "";
+
     Peer(Link link, List<PeerUrl> urls, InboundFilter inboundFilter, Executor blocking, Runnable snapshotEnded) {
         this.link = link;
         probePicker = new UrlPicker(urls);
@@ -122,8 +125,14 @@ final class Peer {
     }
 
     /** The peer has requested a stream on this channel. Called on the channel's event loop. */
-    StreamWriter.Connection attach(StreamKind kind, Channel channel) {
+    StreamWriter.Connection attach(StreamKind kind, Channel channel, String peerUrls) {
+        advertised = peerUrls;
         return writer(kind).attach(channel);
+    }
+
+    List<String> advertisedUrls() {
+        String urls = advertised;
+        return messageWriter.isAttached() && !urls.isEmpty() ? List.of(urls.split(",", -1)) : List.of();
     }
 
     /** Whether the peer has opened this stream. */

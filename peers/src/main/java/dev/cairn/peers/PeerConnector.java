@@ -236,6 +236,10 @@ final class PeerConnector {
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event instanceof SslHandshakeCompletionEvent end) {
                 waiting = end.isSuccess();
+                if (!waiting) {
+                    // The request fails before the exception arrives, and its caller may ask for the reason at once.
+                    refused.failed(url, end.cause());
+                }
             }
             ctx.fireUserEventTriggered(event);
         }

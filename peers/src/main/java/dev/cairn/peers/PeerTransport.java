@@ -233,6 +233,12 @@ public final class PeerTransport implements AutoCloseable {
         return peer == null ? OptionalLong.empty() : peer.activeSinceNanos();
     }
 
+    /** The peer URLs that the peer has advertised when it opened its stream; empty if it has no open stream. */
+    public List<String> advertisedUrls(long id) {
+        Peer peer = peer(id);
+        return peer == null ? List.of() : peer.advertisedUrls();
+    }
+
     /** The number of active peers. */
     public int activePeers() {
         int count = 0;

@@ -293,7 +293,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         ctx.writeAndFlush(response);
         // This response is the connection's last one, and the stream frames its chunks itself.
         ctx.pipeline().get(CombinedChannelDuplexHandler.class).removeOutboundHandler();
-        stream = peer.attach(kind, ctx.channel());
+        stream = peer.attach(kind, ctx.channel(), headers.get(PeerHeaders.PEER_URLS, ""));
     }
 
     @Override

@@ -103,7 +103,12 @@ final class AdminExtension implements Extension {
 
         monitor = new PrefixMonitor(store, config.accountingPrefixes(), access::isOn, metrics.prefixes, scans);
         reports = new PeerReports(
-                replication.cluster(), replication.reads(), peers.client(), peers.names(), this::reportWithParts);
+                replication.cluster(),
+                replication.reads(),
+                peers.client(),
+                peers.names(),
+                peers::advertisedUrls,
+                this::reportWithParts);
         quotas = new QuotaResumption(
                 store.quotas(),
                 replication.cluster(),

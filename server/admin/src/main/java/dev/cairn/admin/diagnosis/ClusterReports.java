@@ -6,12 +6,12 @@ import dev.cairn.proto.cairnpb.MemberOverview.State;
 import dev.cairn.proto.cairnpb.PeerLink;
 import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.cairnpb.Window;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /** The reports of all members at one moment, and what several rules conclude from them. Immutable. */
 final class ClusterReports {
@@ -29,7 +29,8 @@ final class ClusterReports {
                 .orElse(0);
         members = rows.stream()
                 .map(row -> row.toBuilder()
-                        .setState(isOnlyCutOff(row, rows) ? State.UNKNOWN : stateOf(row, committed))
+                        .setState(
+                                !row.getRepairing() && isOnlyHeard(row, rows) ? State.UNKNOWN : stateOf(row, committed))
                         .setInstance(vitals(row).getInstance())
                         .build())
                 .sorted(Comparator.comparing(Texts::name))
@@ -64,24 +65,40 @@ final class ClusterReports {
         return !link.getReached() && (link.getRefused() || !link.getActive());
     }
 
-    /** Whether the member responds to the asker or to another member. */
+    /** Whether the member responds to the asker, or any member hears from it. */
     boolean runs(MemberOverview member) {
-        return responds(member) || isOnlyCutOff(member, members);
+        return runs(member, members);
     }
 
-    /** Whether the asker cannot reach the member, although another member can. */
-    private boolean isOnlyCutOff(MemberOverview member, List<MemberOverview> rows) {
-        List<PeerLink> toIt = new ArrayList<>();
-        boolean broken = false;
-        for (MemberOverview row : rows) {
-            for (PeerLink link : vitals(row).getLinksList()) {
-                if (link.getMember() == member.getId()) {
-                    toIt.add(link);
-                    broken |= row.getId() == asker && isBroken(link);
-                }
-            }
+    private boolean runs(MemberOverview member, List<MemberOverview> rows) {
+        return responds(member) || isOnlyHeard(member, rows);
+    }
+
+    /**
+     * Whether the member sends no report, although a member that reports is in contact with it. Open connections
+     * outlast much that prevents new ones. Those of a frozen process stay active for some seconds too, so a member
+     * whose report has timed out counts only if it responds to another member while the asker's link is broken.
+     */
+    private boolean isOnlyHeard(MemberOverview member, List<MemberOverview> rows) {
+        if (responds(member)) {
+            return false;
         }
-        return !responds(member) && broken && toIt.stream().anyMatch(link -> link.getReached() && link.getActive());
+        if (!member.getTimedOut()) {
+            return linksTo(member, rows.stream()).anyMatch(link -> link.getActive() || link.getMoved());
+        }
+        return linksTo(member, rows.stream().filter(row -> row.getId() == asker))
+                        .anyMatch(ClusterReports::isBroken)
+                && linksTo(member, rows.stream()).anyMatch(link -> link.getReached() && link.getActive());
+    }
+
+    /** The links of all members to this one. */
+    Stream<PeerLink> linksTo(MemberOverview member) {
+        return linksTo(member, members.stream());
+    }
+
+    private static Stream<PeerLink> linksTo(MemberOverview member, Stream<MemberOverview> from) {
+        return from.flatMap(row -> vitals(row).getLinksList().stream())
+                .filter(link -> link.getMember() == member.getId());
     }
 
     static boolean responds(MemberOverview member) {
@@ -90,11 +107,10 @@ final class ClusterReports {
 
     /**
      * The leader that is reported for the highest term; 0 if there is none. Followers keep naming a dead leader until
-     * their election timeout. So the name is discarded if that member does not respond and no majority does either. It
-     * is kept if the leader's report merely timed out, or if it could not be asked because of DNS or a
-     * certificate.
+     * their election timeout. So the name is discarded if neither that member nor a majority {@link #runs}. It is kept
+     * if the leader's report merely timed out, or if it could not be asked because of DNS or a certificate.
      */
-    private static long leaderOf(List<MemberOverview> rows) {
+    private long leaderOf(List<MemberOverview> rows) {
         long named = rows.stream()
                 .map(ClusterReports::vitals)
                 .filter(vitals -> vitals.getLeader() != 0)
@@ -103,7 +119,7 @@ final class ClusterReports {
                 .orElse(0L);
         boolean silent = rows.stream()
                 .anyMatch(row -> row.getId() == named
-                        && !responds(row)
+                        && !runs(row, rows)
                         && !row.getTimedOut()
                         && row.getObstacle() != Obstacle.CERTIFICATE);
         boolean unresolved = rows.stream()
@@ -112,10 +128,10 @@ final class ClusterReports {
         return silent && !unresolved && !hasQuorum(rows) ? 0 : named;
     }
 
-    private static boolean hasQuorum(List<MemberOverview> rows) {
+    private boolean hasQuorum(List<MemberOverview> rows) {
         List<MemberOverview> voters =
                 rows.stream().filter(row -> !row.getLearner()).toList();
-        return voters.stream().filter(ClusterReports::responds).count() > voters.size() / 2;
+        return voters.stream().filter(voter -> runs(voter, rows)).count() > voters.size() / 2;
     }
 
     private static State stateOf(MemberOverview row, long committed) {
@@ -146,7 +162,7 @@ final class ClusterReports {
         return leader;
     }
 
-    /** Whether a majority of the voters responds. */
+    /** Whether a majority of the voters runs. */
     boolean hasQuorum() {
         return hasQuorum(members);
     }

@@ -93,7 +93,7 @@ public enum FindingKind {
             "Check the dates, names and authorities of the certificates on both sides, and the scheme of the URLs."
                     + " In DNS, a name in a peer's certificate must lead to the address from which it connects."),
     WRONG_ADDRESS(
-            "Warning: a member advertises a URL that does not lead to it, or several advertise the same"
+            "Warning: a member's advertised or registered URL does not lead to it, or several advertise the same"
                     + " one. Notice: a mapped port or a load balancer may explain that.",
             Runbook.ROLLING_UPGRADE,
             "Correct --advertise-client-urls or the --listen flags, and restart the member. Change a peer URL with"
@@ -114,7 +114,7 @@ public enum FindingKind {
             Runbook.MEMBER_DOWN,
             "Check firewalls, routes, DNS records, peer URLs and certificates between the two."),
     MEMBER_DOWN(
-            "Warning: connections to a member fail, or it has never started.",
+            "Warning: connections to a member fail and no member hears from it, or it has never started.",
             Runbook.MEMBER_DOWN,
             "Read its log and start it. If its data is lost or damaged, replace it."),
     SLOW_DISK(

@@ -61,22 +61,22 @@ final class MemberRules {
     private static Finding.Builder noLeader(ClusterReports cluster) {
         List<MemberOverview> voters = cluster.membersThat(member -> !member.getLearner());
         List<MemberOverview> silent =
-                voters.stream().filter(voter -> !ClusterReports.responds(voter)).toList();
+                voters.stream().filter(voter -> !cluster.runs(voter)).toList();
         Finding.Builder finding = FindingKind.NO_LEADER
                 .finding(
                         Severity.CRITICAL,
                         cluster.hasQuorum()
                                 ? "No leader, although a majority responds"
                                 : "No leader: the quorum is lost")
-                .addEvidence(cluster.askerName() + " reaches " + (voters.size() - silent.size()) + " of "
-                        + voters.size() + " voters, itself included; a quorum is " + (voters.size() / 2 + 1));
-        if (cluster.hasQuorum()) {
+                .addEvidence(cluster.askerName() + " knows that " + (voters.size() - silent.size()) + " of "
+                        + voters.size() + " voters run, itself included; a quorum is " + (voters.size() / 2 + 1));
+        if (voters.stream().anyMatch(voter -> voter.getObstacle() == Obstacle.CERTIFICATE)) {
+            finding.setRunbook(Runbook.EXPIRED_CERTIFICATES.anchor())
+                    .setAdvice("Correct the peer certificates first. The members that they keep apart still run.");
+        } else if (cluster.hasQuorum()) {
             finding.setRunbook(Runbook.FREQUENT_ELECTIONS.anchor())
                     .setAdvice("Mend what keeps them from an election: DNS, the network between them, their disks or"
                             + " their CPUs. No recovery is needed.");
-        } else if (silent.stream().anyMatch(voter -> voter.getObstacle() == Obstacle.CERTIFICATE)) {
-            finding.setRunbook(Runbook.EXPIRED_CERTIFICATES.anchor())
-                    .setAdvice("Correct the peer certificates first. The members that they keep apart still run.");
         }
         for (MemberOverview voter : silent) {
             finding.addMembers(voter.getId()).addEvidence(Texts.name(voter) + " does not respond");
@@ -147,8 +147,20 @@ final class MemberRules {
                                 Severity.CRITICAL, "The cluster is split: another cluster runs in the place of " + name)
                         .addEvidence(silence(cluster, member))
                         .addEvidence("this follows a recovery, a restore or a new start of only some members");
-            case NONE, UNRECOGNIZED -> null;
+            case NONE, UNRECOGNIZED -> ClusterReports.responds(member) ? null : onlyHeard(cluster, member);
         };
+    }
+
+    /** The finding for a member that runs but sends no report; null if {@link NetworkRules} has one. */
+    private static Finding.@Nullable Builder onlyHeard(ClusterReports cluster, MemberOverview member) {
+        return cluster.linksTo(member).anyMatch(ClusterReports::isBroken)
+                ? null
+                : FindingKind.NETWORK_CUT
+                        .finding(
+                                Severity.WARNING,
+                                "Member " + Texts.name(member) + " runs, but " + cluster.askerName() + " cannot ask it")
+                        .addEvidence(silence(cluster, member))
+                        .addEvidence("its open connections still carry messages");
     }
 
     static Finding.Builder refusedCertificate(String member, String peer) {

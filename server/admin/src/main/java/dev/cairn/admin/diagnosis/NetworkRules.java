@@ -5,6 +5,7 @@ import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.MemberOverview.Obstacle;
 import dev.cairn.proto.cairnpb.PeerLink;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,7 +53,7 @@ final class NetworkRules {
                             .finding(Severity.WARNING, "The network between " + pair + " is cut")
                             .addAllEvidence(facts(
                                     both,
-                                    ClusterReports::isBroken,
+                                    link -> isCut(cluster, link),
                                     link -> (link.getActive() ? " cannot open new connections to " : " cannot reach ")
                                             + cluster.name(link.getMember()) + ", which runs"
                                             + (link.getError().isEmpty() ? "" : ": " + link.getError()))));
@@ -85,6 +86,15 @@ final class NetworkRules {
         }
         findings.addAll(clocks(cluster));
         return findings;
+    }
+
+    /** Whether the link is broken, and no other finding has the reason. */
+    private static boolean isCut(ClusterReports cluster, PeerLink link) {
+        return ClusterReports.isBroken(link)
+                && cluster.member(link.getMember())
+                        .filter(to -> to.getObstacle() == Obstacle.NONE)
+                        .filter(to -> cluster.linksTo(to).noneMatch(PeerLink::getMoved))
+                        .isPresent();
     }
 
     /** A round trip includes the time that both members take to handle it, so only prompt ones measure the network. */

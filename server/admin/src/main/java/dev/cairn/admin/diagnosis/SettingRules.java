@@ -6,6 +6,7 @@ import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.FlagValue;
 import dev.cairn.proto.cairnpb.MemberOverview;
+import dev.cairn.proto.cairnpb.PeerLink;
 import dev.cairn.proto.cairnpb.Tally;
 import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.cairnpb.Window;
@@ -44,6 +45,10 @@ final class SettingRules {
                     .addAllEvidence(facts(versions, UnaryOperator.identity())));
         }
         for (MemberOverview member : cluster.members()) {
+            cluster.linksTo(member)
+                    .filter(PeerLink::getMoved)
+                    .findFirst()
+                    .ifPresent(link -> findings.add(moved(member, link, detail)));
             ClusterReports.vitals(member).getWrongAddressesList().stream()
                     .filter(address -> !address.getOfPeers() || isUnreached(cluster, member))
                     .forEach(address -> findings.add(wrongAddress(member, address, detail)));
@@ -130,9 +135,19 @@ final class SettingRules {
      * links prove that the URLs are usable.
      */
     private static boolean isUnreached(ClusterReports cluster, MemberOverview member) {
-        return cluster.members().stream()
-                .flatMap(other -> ClusterReports.vitals(other).getLinksList().stream())
-                .anyMatch(link -> link.getMember() == member.getId() && ClusterReports.isBroken(link));
+        return cluster.linksTo(member).anyMatch(ClusterReports::isBroken);
+    }
+
+    private static Finding.Builder moved(MemberOverview member, PeerLink link, Detail detail) {
+        return FindingKind.WRONG_ADDRESS
+                .finding(
+                        Severity.WARNING,
+                        "Member " + Texts.name(member) + " advertises another peer URL than the cluster has for it")
+                .addMembers(member.getId())
+                .addEvidence("it runs and calls its peers, but their calls to it fail")
+                .addEvidence(detail == Detail.PUBLIC ? "log in to see the URLs" : link.getError())
+                .setAdvice("If the member has moved, register its new URL with etcdctl member update. Otherwise correct"
+                        + " its --initial-advertise-peer-urls and --listen-peer-urls, and restart it.");
     }
 
     private static Finding.Builder wrongAddress(MemberOverview member, WrongAddress address, Detail detail) {

@@ -6,6 +6,7 @@ import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.MemberOverview.Obstacle;
+import dev.cairn.proto.cairnpb.MemberOverview.State;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -122,8 +123,9 @@ public final class Views {
             findings.add(notice.build());
         } else if (unseen.getObstacle() == Obstacle.NONE
                 && findings.stream()
-                        .noneMatch(finding -> finding.getKind().equals(FindingKind.NETWORK_CUT.text())
-                                && finding.getMembersList().contains(id))) {
+                        .noneMatch(finding -> isAbout(finding, FindingKind.NETWORK_CUT, List.of(id))
+                                || (isAbout(finding, FindingKind.WRONG_ADDRESS, List.of(id))
+                                        && unseen.getState() == State.UNKNOWN))) {
             findings.add(FindingKind.NETWORK_CUT
                     .finding(
                             Severity.WARNING,

@@ -548,7 +548,45 @@ class DoctorTest {
         PeerLink.Builder witness = link(2, 3).setReached(true).setActive(true);
         assertThat(only("network-cut", Severity.WARNING)).contains("between member1 and member3");
         witness.setReached(false);
+        only("network-cut", Severity.WARNING);
+        witness.setActive(false);
         only("member-down", Severity.WARNING);
+    }
+
+    @Test
+    void shouldBelieveTheMembersThatHearFromALeaderWhichSendsNoReport() {
+        rows.add(healthy(4));
+        silence(2);
+        silence(4);
+        for (int id : List.of(1, 3)) {
+            vitals(id).setLeader(4);
+            link(id, 2).setRefused(true);
+            link(id, 4).setRefused(true).setActive(true);
+        }
+        assertThat(kinds()).containsExactly("network-cut", "network-cut", "member-down");
+        assertThat(diagnose(Detail.ROOT).getLeader()).isEqualTo(4);
+
+        row(4).setObstacle(MemberOverview.Obstacle.CERTIFICATE);
+        assertThat(kinds()).containsExactly("refused-certificate", "member-down");
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).contains("member2 is down", "one more voter");
+    }
+
+    @Test
+    void shouldNotCallAMemberDownWhoseOpenConnectionsWorkWhileNewOnesTimeOut() {
+        silence(3);
+        link(1, 3).setActive(true);
+        assertThat(only("network-cut", Severity.WARNING)).contains("member3 runs, but member1 cannot ask it");
+    }
+
+    @Test
+    void shouldNotCallTheQuorumLostDuringAnElectionOfMembersThatHearEachOther() {
+        silence(2);
+        silence(3);
+        vitals(1).setLeader(0);
+        link(1, 3).setRefused(true).setActive(true);
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT)))
+                .contains("[no-leader]", "2 of 3 voters")
+                .doesNotContain("quorum is lost", "Recover", "member3 is down");
     }
 
     @Test

@@ -193,6 +193,10 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         return fence.runsCairn(memberId) && isActive(memberId);
     }
 
+    List<String> advertisedUrls(long memberId) {
+        return transport.advertisedUrls(memberId);
+    }
+
     @Override
     public boolean isActive(long memberId) {
         return transport.activeSinceNanos(memberId).isPresent();

@@ -97,6 +97,12 @@ public final class PeerLinks implements AutoCloseable {
         return Objects.requireNonNull(connections).outgoingSnapshots();
     }
 
+    /** The peer URLs that a member advertises on its open stream; empty if it has none. */
+    public List<String> advertisedUrls(long memberId) {
+        PeerConnections current = connections;
+        return current == null ? List.of() : current.advertisedUrls(memberId);
+    }
+
     public PeerRepairs repairs() {
         return repairs;
     }

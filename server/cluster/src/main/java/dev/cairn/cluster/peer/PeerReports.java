@@ -29,6 +29,7 @@ import java.net.ConnectException;
 import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
 /** Both sides of the peer path on which members of Cairn report about themselves. etcd responds with 404. */
@@ -59,6 +61,7 @@ public final class PeerReports implements MemberReports {
     private final Cluster cluster;
     private final PeerClient client;
     private final SharedLookups names;
+    private final LongFunction<List<String>> advertisedUrls;
     private final MemberLists lists;
     private final Function<ReportRequest, CompletionStage<MemberReport>> localReport;
     private final SharedResult<List<PeerLink>> sharedLinks;
@@ -68,10 +71,12 @@ public final class PeerReports implements MemberReports {
             ReadGate reads,
             PeerClient client,
             SharedLookups names,
+            LongFunction<List<String>> advertisedUrls,
             Function<ReportRequest, CompletionStage<MemberReport>> localReport) {
         this.cluster = cluster;
         this.client = client;
         this.names = names;
+        this.advertisedUrls = advertisedUrls;
         this.lists = new MemberLists(cluster, reads, client);
         this.localReport = localReport;
         sharedLinks = new SharedResult<>(this::tryLinks, took -> 0, NanoClock.SYSTEM);
@@ -185,10 +190,31 @@ public final class PeerReports implements MemberReports {
                                         .setReached(true)
                                         .setShortestTripMicros(nanos / 1000)
                                         .build()))
-                .exceptionally(failure -> unknown.toBuilder()
-                        .setRefused(System.nanoTime() - startNanos < LINK_LIMIT.toNanos())
-                        .setError(reason(failure))
-                        .build());
+                .exceptionally(failure -> failedLink(member, failure, System.nanoTime() - startNanos));
+    }
+
+    private PeerLink failedLink(Member member, Throwable failure, long waitedNanos) {
+        PeerLink.Builder link = PeerLink.newBuilder()
+                .setMember(member.id())
+                .setRefused(waitedNanos < LINK_LIMIT.toNanos())
+                .setError(reason(failure));
+        List<String> advertised = advertisedUrls.apply(member.id());
+        // The stream of a machine that has vanished stays open for long, so a timeout shows nothing.
+        if (link.getRefused()
+                && isMove(member.peerUrls(), advertised)
+                && member.peerUrls().stream().noneMatch(client::failsOnCertificates)) {
+            link.setMoved(true)
+                    .setError("it advertises " + String.join(",", advertised) + ", but is registered with "
+                            + String.join(",", member.peerUrls()) + ": " + link.getError());
+        }
+        return link.build();
+    }
+
+    /** A member with data needs no {@code --initial-advertise-peer-urls}, so the default of that flag shows nothing. */
+    private static boolean isMove(List<String> registered, List<String> advertised) {
+        return !advertised.isEmpty()
+                && !advertised.equals(List.of("http://localhost:2380"))
+                && Collections.disjoint(registered, advertised);
     }
 
     /**
