@@ -104,9 +104,8 @@ class ProductionGuideTest {
         admin.shell(createAuthorities + page.commands("./issue m1"));
         // A second run must keep the CAs, or the cluster would trust no later certificate.
         admin.shell(createAuthorities);
-        assertThat(
-                        admin.shell(
-                                "cd ~/etcd-ca && ./issue named 127.0.0.1 etcd.example && openssl x509 -text -in named/server.crt"))
+        admin.shell("cd ~/etcd-ca && ./issue named 127.0.0.1 etcd.example");
+        assertThat(admin.shell("openssl x509 -text -in ~/etcd-ca/named/server.crt"))
                 .contains("IP Address:127.0.0.1, DNS:etcd.example");
         Stream.of("NAME=m1", "/etc/default/etcd", "~/etcd.sh")
                 .map(page::commands)

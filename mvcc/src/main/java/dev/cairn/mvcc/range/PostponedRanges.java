@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Compaction.</b> The transaction has been executed, so its ranges must not fail with COMPACTED. While they wait
  * they hold no view, which would keep old pages and overlays alive. Instead, the apply loop reads them itself before it
- * makes their revision unreadable ({@link ResponseRetention.Factory#readPostponedBefore}). A range that is being read has its view by then, and its
- * key-values were pinned when it was noted.
+ * makes their revision unreadable ({@link ResponseRetention.Factory#readPostponedBefore}). A range that is being read
+ * has its view by then, and its key-values were pinned when it was noted.
  *
  * <p><b>Threads.</b> The apply loop fills it. Then any thread may call {@link #read} or {@link #cancel}; the first such
  * call takes effect, and the others return at once.
@@ -125,8 +125,8 @@ public final class PostponedRanges {
     }
 
     /**
-     * Whether a range may need much memory while it is read. The response to a write cannot wait for memory, so only one
-     * such transaction should be read at a time.
+     * Whether a range may need much memory while it is read. The response to a write cannot wait for memory, so only
+     * one such transaction should be read at a time.
      */
     public boolean sortsMany() {
         return sortsMany;

@@ -114,8 +114,8 @@ public interface StoreWrites extends SharedStore, Tables {
     TxnResponse txnWithoutResponse(TxnRequest request) throws KvException;
 
     /**
-     * As {@link #txn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory, and leaves
-     * long ranges to {@linkplain StoreResponse#postponed another thread}.
+     * As {@link #txn(TxnRequest)}, but keeps at most about {@code keptBytesMax} bytes of key-values in memory, and
+     * leaves long ranges to {@linkplain StoreResponse#postponed another thread}.
      *
      * @throws KvException also RESPONSE_TOO_LARGE if the transaction was executed, but there is no memory for the
      *     response

@@ -47,8 +47,8 @@ public interface HttpConnection {
     default void endWithInput() {}
 
     /**
-     * Declares that the request may take long to compute. A client of HTTP/1 that closes its sending side then counts as
-     * gone, unless its response begins soon.
+     * Declares that the request may take long to compute. A client of HTTP/1 that closes its sending side then counts
+     * as gone, unless its response begins soon.
      */
     default void endSoonAfterInput() {}
 }
