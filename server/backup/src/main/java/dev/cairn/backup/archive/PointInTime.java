@@ -49,6 +49,9 @@ public final class PointInTime {
      */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(15);
 
+    /** A new writer creates its first segment within this time after the election, unless its directory fails. */
+    private static final Duration TAKE_OVER_MAX = Duration.ofMinutes(1);
+
     private final Full full;
     private final long revision;
     private final ArchivedRows rows;
@@ -138,7 +141,7 @@ public final class PointInTime {
                     "Revision " + (revision + 1) + " is the first that is not restored. It was archived at " + next;
             notes.add(
                     Duration.between(time, next).compareTo(SILENCE_MAX) > 0
-                            ? "Warning: nothing was archived after " + time
+                            ? "Warning: no revision was archived after " + time
                                     + ", so writes from before --to-time may be missing. " + first
                                     + ". Unless the cluster was down, compare some later revisions with --to-revision."
                             : first + "; the previous record is from " + time
@@ -336,12 +339,8 @@ public final class PointInTime {
             int read = 0;
             for (Segment segment : segments) {
                 progress.at("reading the archive", read++, segments.size());
-                // Skip a segment that starts after a gap. For a target time, read every segment that was created before
-                // that time, even if the time seems to be reached: a deposed leader may have recorded that nothing was
-                // written while its successor archived new revisions.
-                boolean enough = target instanceof Target.AtTime at
-                        && isThere(target)
-                        && Instant.ofEpochMilli(segment.created()).isAfter(at.time());
+                // Skip a segment that starts after a gap.
+                boolean enough = target instanceof Target.AtTime at && isThere(target) && !mayTellOf(segment, at);
                 if (segment.after() <= reached && !enough) {
                     try {
                         fetcher.fetch(segment.file());
@@ -364,6 +363,21 @@ public final class PointInTime {
             if (target instanceof Target.Latest latest) {
                 refuseIfStoreWentBack(latest.now());
             }
+        }
+
+        /**
+         * Whether a segment matters although the time seems to be reached. A deposed leader may have recorded that
+         * nothing was written while its successor took writes. If the successor archived them before the time, they are
+         * restored. If it began only afterwards, its first segment has them, and a note must name them.
+         */
+        private boolean mayTellOf(Segment segment, Target.AtTime target) {
+            Duration after = Duration.between(target.time(), Instant.ofEpochMilli(segment.created()));
+            if (after.compareTo(Duration.ZERO) <= 0) {
+                return true;
+            }
+            return after.compareTo(TAKE_OVER_MAX) <= 0
+                    && !later.containsKey(reached + 1)
+                    && used.stream().noneMatch(prefix -> prefix.segment().timeline() == segment.timeline());
         }
 
         /**

@@ -302,7 +302,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         }
         if (request.hasBackupHistory()) {
             role.learn(request.getBackupHistory());
-            status.setHistory(host.timelines().history(host.bootstrapId().getAsLong()));
+            status.setHistory(role.history());
         }
         return status.build();
     }

@@ -213,8 +213,9 @@ public final class Timelines {
     }
 
     /** What this member tells its peers. */
-    BackupHistory history(long bootstrapId) {
-        BackupHistory.Builder history = BackupHistory.newBuilder().setBootstrapId(bootstrapId);
+    BackupHistory history(long bootstrapId, long memberId) {
+        BackupHistory.Builder history =
+                BackupHistory.newBuilder().setBootstrapId(bootstrapId).setMemberId(memberId);
         all().forEach(each -> history.addTimelinesBuilder()
                 .setTerm(each.term())
                 .setId(each.id())

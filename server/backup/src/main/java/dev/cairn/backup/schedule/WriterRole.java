@@ -7,8 +7,10 @@ import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.ReportRequest;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -37,8 +39,10 @@ import org.slf4j.LoggerFactory;
  * Raft's leadership never moves for backups. Members learn all this from their reports, which also carry the
  * {@link Timelines}. Two members may write at the same time for some seconds, which does no harm.
  *
- * <p><b>Announcement.</b> A writer begins only after it has sent the ID of its timeline to a majority, so that its
- * successor knows the ID even if this member is lost. It waits at most {@link #ANNOUNCE_NANOS_MAX} for that majority.
+ * <p><b>Announcement.</b> A writer begins only after a majority knows the ID of its timeline, so that its successor
+ * knows the ID even if this member is lost. It waits at most {@link #ANNOUNCE_NANOS_MAX} for that majority. Raft also
+ * works with a voter that can call but cannot be called. Such a voter learns the ID from a response, and confirms it
+ * with its next request.
  *
  * <p>One thread at a time calls {@link #update} and {@link #leave}; any thread calls the rest.
  */
@@ -74,6 +78,7 @@ final class WriterRole {
     private record Poll(long term, @Nullable Timeline sent, CompletableFuture<List<MemberOverview>> rows) {}
 
     private @Nullable Poll pending;
+    private @Nullable Poll collected;
     private @Nullable Poll answered;
     private long nextPollNanos;
 
@@ -81,6 +86,9 @@ final class WriterRole {
     private long sentId;
 
     private long firstSentNanos;
+
+    /** For each member, the ID of the newest timeline that it has reported. Each poll drops those that have left. */
+    private final Map<Long, Long> confirmedIds = new ConcurrentHashMap<>();
 
     /** The ID of the last timeline whose announcement has ended. */
     private long announcedId;
@@ -145,7 +153,15 @@ final class WriterRole {
         // A member that was left out of a restore still responds under the same ID and URL, but has the old bootstrap.
         if (history.getBootstrapId() == host.bootstrapId().getAsLong()) {
             timelines.learn(history, host.status().term());
+            history.getTimelinesList().stream()
+                    .max(Comparator.comparingLong(BackupHistory.Timeline::getTerm))
+                    .ifPresent(newest -> confirmedIds.put(history.getMemberId(), newest.getId()));
         }
+    }
+
+    /** What this member tells its peers. */
+    BackupHistory history() {
+        return timelines.history(host.bootstrapId().getAsLong(), host.identity().memberId());
     }
 
     void update(long nowNanos) {
@@ -170,8 +186,11 @@ final class WriterRole {
             enter(chosen ? new Starting() : new Standby());
             return;
         }
-        if ((chosen || ledTerm == term) && durable && current.id() != sentId) {
+        if (durable && current.id() != sentId) {
             poll(term, nowNanos);
+        }
+        if (isAnnounced(current.id(), nowNanos)) {
+            announcedId = current.id();
         }
         if (!chosen) {
             enter(new Standby());
@@ -180,6 +199,20 @@ final class WriterRole {
         } else {
             write(current);
         }
+    }
+
+    private boolean isAnnounced(long id, long nowNanos) {
+        Poll poll = collected;
+        Timeline sent = poll == null ? null : poll.sent();
+        if (poll == null || sent == null || sent.id() != id) {
+            return false;
+        }
+        List<MemberOverview> voters =
+                poll.rows().join().stream().filter(row -> !row.getLearner()).toList();
+        long informed = voters.stream()
+                .filter(row -> responded(row) || confirmedIds.getOrDefault(row.getId(), 0L) == id)
+                .count();
+        return informed > voters.size() / 2 || nowNanos - firstSentNanos >= ANNOUNCE_NANOS_MAX;
     }
 
     /** Whether the leader draws the ID of this term, as far as this member knows. Otherwise the writer does. */
@@ -269,9 +302,8 @@ final class WriterRole {
     }
 
     private CompletableFuture<List<MemberOverview>> ask() {
-        ReportRequest request = ReportRequest.newBuilder()
-                .setBackupHistory(timelines.history(host.bootstrapId().getAsLong()))
-                .build();
+        ReportRequest request =
+                ReportRequest.newBuilder().setBackupHistory(history()).build();
         return host.reports().ask(request).toCompletableFuture();
     }
 
@@ -288,6 +320,7 @@ final class WriterRole {
             return;
         }
         pending = null;
+        collected = poll;
         List<MemberOverview> rows = poll.rows().join();
         learnFrom(rows);
         peerUploadFails = rows.stream()
@@ -298,13 +331,7 @@ final class WriterRole {
                         responded(row) && !row.hasReport() && !row.getVersion().isEmpty());
         boolean complete = rows.stream().allMatch(WriterRole::responded);
         peerEncrypts = rows.stream().anyMatch(row -> backups(row).getEncrypts()) || (peerEncrypts && !complete);
-        List<MemberOverview> voters =
-                rows.stream().filter(row -> !row.getLearner()).toList();
-        boolean majority = voters.stream().filter(WriterRole::responded).count() > voters.size() / 2;
-        Timeline sent = poll.sent();
-        if (sent != null && (majority || nowNanos - firstSentNanos >= ANNOUNCE_NANOS_MAX)) {
-            announcedId = sent.id();
-        }
+        confirmedIds.keySet().retainAll(rows.stream().map(MemberOverview::getId).toList());
         // If the leader did not respond, keep the previous answers of this term. Its flags cannot have changed.
         Poll before = answered;
         if (before == null || before.term() != poll.term() || leaderRow(rows).isPresent()) {

@@ -385,7 +385,7 @@ class RevisionArchiveTest {
                 .singleElement()
                 .asString()
                 .contains(
-                        "Warning: nothing was archived",
+                        "Warning: no revision was archived",
                         "Revision " + (full.revision() + 1),
                         "archived at " + caughtUp,
                         "--to-revision");

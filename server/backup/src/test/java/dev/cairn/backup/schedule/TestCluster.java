@@ -62,6 +62,9 @@ final class TestCluster {
     /** The members that do not respond. */
     final Set<Long> down = new HashSet<>();
 
+    /** The members that run and can call the others, but cannot be called. */
+    final Set<Long> unreachable = new HashSet<>();
+
     /** The stores of the members that do not use the shared one. */
     final Map<Long, MvccStore> ownStores = new HashMap<>();
 
@@ -181,7 +184,7 @@ final class TestCluster {
                 ownStores.getOrDefault(id, fixture.store),
                 new Status(fixture, id, () -> leader),
                 completion -> completion.complete(fixture.index),
-                this::reports,
+                request -> reports(id, request),
                 timelines,
                 () -> bootstrapId,
                 directoryIds + id,
@@ -233,13 +236,13 @@ final class TestCluster {
         }
     }
 
-    private CompletableFuture<List<MemberOverview>> reports(ReportRequest request) {
+    private CompletableFuture<List<MemberOverview>> reports(long caller, ReportRequest request) {
         Set<Long> ids = new TreeSet<>(members.keySet());
         ids.add(leader);
         List<MemberOverview> rows = new ArrayList<>();
         for (long id : ids) {
             MemberOverview.Builder row = MemberOverview.newBuilder().setId(id);
-            if (down.contains(id)) {
+            if (down.contains(id) || (unreachable.contains(id) && id != caller)) {
                 row.setError("connection refused");
             } else if (members.containsKey(id)) {
                 row.getReportBuilder()
@@ -311,7 +314,11 @@ final class TestCluster {
 
     /** Lets ten seconds pass. */
     void tick() {
-        fixture.pass(STEP);
+        tick(STEP);
+    }
+
+    void tick(Duration time) {
+        fixture.pass(time);
         if (!hanging) {
             List<Runnable> resumed = List.copyOf(hung);
             hung.clear();
