@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -323,7 +324,10 @@ final class ClusterConnection {
         if (cause instanceof ClosedChannelException) {
             return "the other side has closed the connection";
         }
-        String text = cause == null || cause.getMessage() == null ? status.getDescription() : cause.getMessage();
-        return text == null ? status.getCode().name() : GoErrors.reword(text);
+        if (cause != null && cause.getMessage() != null) {
+            return GoErrors.text(cause);
+        }
+        return Objects.requireNonNullElse(
+                status.getDescription(), status.getCode().name());
     }
 }

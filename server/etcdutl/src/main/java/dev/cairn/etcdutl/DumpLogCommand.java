@@ -1,6 +1,7 @@
 package dev.cairn.etcdutl;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.RequestText;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.raftpb.ConfChange;
@@ -133,7 +134,7 @@ final class DumpLogCommand implements Callable<Integer> {
             }
             return fields.bytes("data", entry.data());
         } catch (InvalidProtocolBufferException e) {
-            return fields.text("error", String.valueOf(e.getMessage()));
+            return fields.text("error", GoErrors.text(e));
         }
     }
 }

@@ -6,6 +6,7 @@ import dev.cairn.config.Release;
 import dev.cairn.crypto.ProcessTls;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.files.ProcessName;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.backend.BackendException;
@@ -197,7 +198,7 @@ public final class Main implements Runnable {
                 || failure instanceof DamagedStoreException
                 || failure instanceof BackendException
                 || failure instanceof IOException && !(failure instanceof FileSystemException);
-        return expected ? String.valueOf(failure.getMessage()) : failure.toString();
+        return expected ? GoErrors.text(failure) : failure.toString();
     }
 
     /** The output of {@code --version}, which etcd's tool lacks. The command {@code version} has only etcd's lines. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.authpb.Permission;
@@ -50,7 +51,7 @@ final class TableRecord {
         try {
             return decoded(table, key, value);
         } catch (IOException e) {
-            return new Fields().bytes("key", key).bytes("value", value).text("error", String.valueOf(e.getMessage()));
+            return new Fields().bytes("key", key).bytes("value", value).text("error", GoErrors.text(e));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.cairn.gotext;
 
+import java.net.NoRouteToHostException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
@@ -25,6 +26,9 @@ public final class GoErrors {
     private static final Pattern DIAL =
             Pattern.compile("(?<reason>[^:]+): [\\w.-]*/(?<address>(?:\\d+(?:\\.\\d+){3}|\\[[\\w.:%]+]):\\d+)");
 
+    /** What a message has where it quotes a cause without a text. */
+    private static final Pattern MISSING_TEXT = Pattern.compile("(?<=^|: )null(?=$|: )");
+
     private GoErrors() {}
 
     /** Returns the message of the exception, or its type if it has none. For a failed future, describes the cause. */
@@ -41,7 +45,16 @@ public final class GoErrors {
             }
         }
         String message = failure.getMessage();
-        return message == null || message.isEmpty() ? failure.getClass().getSimpleName() : reword(message);
+        if (message == null || message.isEmpty()) {
+            // Netty's native transport gives this error no text.
+            return failure instanceof NoRouteToHostException
+                    ? "no route to host"
+                    : failure.getClass().getSimpleName();
+        }
+        if (cause != null && cause.getMessage() == null) {
+            message = MISSING_TEXT.matcher(message).replaceFirst(Matcher.quoteReplacement(text(cause)));
+        }
+        return reword(message);
     }
 
     /** Returns the system's text without the file name; null if there is none. */
@@ -62,7 +75,7 @@ public final class GoErrors {
     }
 
     /** Rewords the message of one of Netty's exceptions. Other messages are returned as they are. */
-    public static String reword(String message) {
+    private static String reword(String message) {
         String text = SYSTEM_CALL.matcher(message).replaceFirst("");
         Matcher dial = DIAL.matcher(text);
         if (!dial.matches()) {

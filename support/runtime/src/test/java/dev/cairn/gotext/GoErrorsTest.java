@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.NoRouteToHostException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
@@ -28,6 +29,16 @@ class GoErrorsTest {
             })
     void shouldWordErrorsOfConnectionsAsGoDoes(String message, String expected) {
         assertThat(GoErrors.text(new IOException(message))).isEqualTo(expected);
+    }
+
+    @Test
+    void shouldDescribeACauseWithoutAMessageInPlaceOfNull() {
+        assertThat(GoErrors.text(new IOException("null: /127.0.1.3:2379", new NoRouteToHostException())))
+                .isEqualTo("dial tcp 127.0.1.3:2379: connect: no route to host");
+        assertThat(GoErrors.text(new IOException("cannot read a: null", new EOFException())))
+                .isEqualTo("cannot read a: EOFException");
+        assertThat(GoErrors.text(new IOException("cannot read /dev/null", new EOFException())))
+                .isEqualTo("cannot read /dev/null");
     }
 
     @Test

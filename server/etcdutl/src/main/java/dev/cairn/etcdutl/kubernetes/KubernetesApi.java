@@ -5,6 +5,7 @@ import com.google.gson.JsonParseException;
 import dev.cairn.crypto.tls.DialTls;
 import dev.cairn.crypto.tls.TlsPath;
 import dev.cairn.dns.HttpDialer;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.gotext.GoText;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -67,7 +68,7 @@ final class KubernetesApi {
         try {
             return send("GET", path, "").map(text -> JSON.fromJson(text, type));
         } catch (JsonParseException e) {
-            throw new IOException("cannot parse " + path + ": " + e.getMessage(), e);
+            throw new IOException("cannot parse " + path + ": " + GoErrors.text(e), e);
         }
     }
 

@@ -4,6 +4,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.dns.UnknownNameException;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import java.io.IOException;
@@ -95,7 +96,7 @@ final class IdleEndpoints implements AutoCloseable {
             }
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of("cannot ask at the peer URLs: " + e.getMessage());
+            return Optional.of("cannot ask at the peer URLs: " + GoErrors.text(e));
         }
     }
 

@@ -6,6 +6,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.files.FileOwner;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
@@ -108,7 +109,7 @@ public final class LocalFiles implements AutoCloseable {
                     DirectoryInspection.of(dataDir, lock, true, progress).content();
             return content == null ? 0 : content.revision();
         } catch (IOException | StartException | RuntimeException e) {
-            err.println("The revision of the old data is not known: " + e.getMessage());
+            err.println("The revision of the old data is not known: " + GoErrors.text(e));
             return 0;
         }
     }
