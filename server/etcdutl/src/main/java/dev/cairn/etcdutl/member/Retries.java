@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Future;
 
 /**
  * Repeats attempts on one endpoint after the other while they fail for a reason that can pass. Confined to the main
@@ -63,6 +64,7 @@ final class Retries {
             List<String> failures = new ArrayList<>();
             for (int i = 0; i < candidates.size(); i++) {
                 String endpoint = candidates.get((first + i) % candidates.size());
+                Future<?> slow = waiting.sayIfSlow(endpoint + ": no response yet");
                 try {
                     R result = attempt.at(endpoint);
                     lastSuccessful = endpoint;
@@ -72,6 +74,12 @@ final class Retries {
                         throw e;
                     }
                     failures.add(endpoint + ": " + reason(e.getStatus()));
+                    // A quick failure, as at a stopped member, is of interest only if no other endpoint works.
+                    if (slow.isDone()) {
+                        failures.forEach(waiting::say);
+                    }
+                } finally {
+                    slow.cancel(false);
                 }
             }
             waiting.pause(failures);
