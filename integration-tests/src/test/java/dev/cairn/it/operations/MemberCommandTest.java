@@ -60,7 +60,9 @@ class MemberCommandTest {
             assertRefused("remove m1 --force --wait=0s" + endpoints, "the quorum is at risk");
             assertRefused("wait --wait=0s" + endpoints, lost.clientUrl());
 
-            assertThat(awaiting("remove" + self)).contains("Removed member " + oldId);
+            Command.Result removed = inOwnProcess("remove" + self);
+            assertThat(removed.success()).contains("Removed member " + oldId);
+            assertThat(removed.err()).contains("Checked that member " + oldId, "at " + lost.clientUrl() + ".\n");
             assertThat(member("remove" + self).success()).contains("Nothing to remove");
             assertThat(member(setAside).success()).contains("old-1");
             assertThat(member(setAside).success()).contains("Nothing to set aside");
@@ -125,7 +127,14 @@ class MemberCommandTest {
             assertRefused("set-aside --config-file=" + relative, "depends on the server's working directory");
             assertThat(data.toFile().list()).containsExactly("member");
 
-            assertThat(member(restore + " --seen-revision=0").success()).contains("at revision 1000000002.");
+            String elsewhere = restore.replace("=m0=" + server.peerUrl(), "=m0=http://127.0.0.1:1");
+            assertThat(inOwnProcess(elsewhere + " --seen-revision=3").err())
+                    .contains("but missing from")
+                    .doesNotContain("\"level\"");
+
+            assertThat(member(restore + " --seen-revision=0").success())
+                    .startsWith("The old WAL is in")
+                    .contains("at revision 1000000002.");
             assertThat(member(restore + " --seen-revision=3.5e+12").success()).contains("at revision 3501000000000.");
             assertRefused(restore + " --seen-revision=5", "has revision 3501000000000");
             assertThat(data.toFile().list()).containsExactlyInAnyOrder("member", "old-1", "old-2");
@@ -134,6 +143,12 @@ class MemberCommandTest {
                     .contains("revision: 3\n");
             server.start();
             assertThat(cluster.ctl(0, "get", "key", "-w", "fields").success()).contains("saved", ": 3501000000000\n");
+
+            // Like an exported file, this snapshot ends with a raised revision.
+            cluster.ctl(0, "snapshot", "save", snapshot.toString()).success();
+            cluster.ctl(0, "put", "key", "after the restore").success();
+            server.terminate(Machine.LIMIT);
+            assertRefused(restore + " --seen-revision=exported", "export a new file");
         }
     }
 
@@ -175,6 +190,10 @@ class MemberCommandTest {
 
     /** A step that may wait gets its own process, because the tool runs in this JVM for one test at a time. */
     private static String awaiting(String line) {
-        return Command.etcdutl(("member " + line).split(" ")).success();
+        return inOwnProcess(line).success();
+    }
+
+    private static Command.Result inOwnProcess(String line) {
+        return Command.etcdutl(("member " + line).split(" "));
     }
 }

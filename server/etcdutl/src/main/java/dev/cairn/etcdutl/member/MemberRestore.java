@@ -64,9 +64,11 @@ public final class MemberRestore {
                         : Math.max(seen.getAsLong(), saved.revision()) + RevisionBump.MARGIN;
                 long old = files.revision(err);
                 if (old > first) {
+                    String step = seen.isEmpty()
+                            ? "export a new file with 'etcdutl backup export', and restore it on all members"
+                            : "restore all members with the highest revision of any of them as --seen-revision";
                     throw new IOException("this member has revision " + old + ", but the restored cluster would begin"
-                            + " at " + first + ", so watches would miss events; restore all members with the highest"
-                            + " revision of any of them as --seen-revision");
+                            + " at " + first + ", so watches would miss events; " + step);
                 }
                 RestoredCluster cluster = RestoredCluster.of(
                         name, initialCluster, "restored-" + first + "-" + digest, peerUrls, new SystemNames());
@@ -98,7 +100,7 @@ public final class MemberRestore {
     /** Checks every record and the file's checksum, and returns the checksum. */
     private String check(PrintWriter out, PrintWriter err) throws IOException {
         byte[] hash = DatabaseFile.storedHash(file);
-        try (PrintedFindings findings = new PrintedFindings(out, err)) {
+        try (PrintedFindings findings = PrintedFindings.withoutFacts(out, err)) {
             DatabaseCheck.run(file, findings);
             if (findings.problems() > 0) {
                 throw new IOException(file + " is damaged, so nothing was changed");

@@ -12,6 +12,7 @@ import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -77,11 +78,13 @@ public final class MembershipSteps {
                     doubts.add(url + " leads to another member");
                 }
             } catch (StatusRuntimeException e) {
-                String failure = url + ": " + endpoints.reason(e.getStatus());
+                String reason = endpoints.reason(e.getStatus());
                 if (isAdvertised && isTlsFailure(e)) {
-                    doubts.add(failure);
+                    doubts.add(url + ": " + reason);
                 } else if (isAdvertised) {
-                    err.println("Member " + describe(member) + " does not serve this machine at " + failure);
+                    // A refused connection is what a stopped member gives. Any other reason is worth a look.
+                    String why = e.getCause() instanceof ConnectException ? "" : " (" + reason + ")";
+                    err.println("Checked that member " + describe(member) + " does not serve at " + url + why + ".");
                 }
             }
         }

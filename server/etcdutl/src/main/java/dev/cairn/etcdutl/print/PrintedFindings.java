@@ -10,11 +10,22 @@ public final class PrintedFindings implements Findings, AutoCloseable {
 
     private final PrintWriter out;
     private final ProgressLine progress;
+    private final boolean printsFacts;
     private long problems;
 
     public PrintedFindings(PrintWriter out, PrintWriter err) {
+        this(out, err, /* printsFacts= */ true);
+    }
+
+    private PrintedFindings(PrintWriter out, PrintWriter err, boolean printsFacts) {
         this.out = out;
         this.progress = new ProgressLine(err);
+        this.printsFacts = printsFacts;
+    }
+
+    /** For a check that is only a step of another command. */
+    public static PrintedFindings withoutFacts(PrintWriter out, PrintWriter err) {
+        return new PrintedFindings(out, err, /* printsFacts= */ false);
     }
 
     @Override
@@ -27,8 +38,10 @@ public final class PrintedFindings implements Findings, AutoCloseable {
 
     @Override
     public void fact(String what) {
-        progress.close();
-        out.println("        " + what);
+        if (printsFacts) {
+            progress.close();
+            out.println("        " + what);
+        }
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.helpers.NOPLogger;
 
 /**
  * Compares lists of peer URLs by the addresses they lead to, so that host names match their IP addresses. Resolves host
@@ -29,6 +30,7 @@ public final class PeerUrlComparison {
     public static final Duration LIMIT = Duration.ofSeconds(30);
     public static final Duration RETRY = Duration.ofSeconds(1);
 
+    private final Logger log;
     private final Names names;
     private final Duration retry;
     private final long deadlineNanos;
@@ -39,6 +41,16 @@ public final class PeerUrlComparison {
 
     /** @param limit the time for all lookups together, starting now */
     public PeerUrlComparison(Names names, Duration limit, Duration retry) {
+        this(names, limit, retry, LOG);
+    }
+
+    /** For a command, whose error already has the result of the lookups. */
+    static PeerUrlComparison withoutLog(Names names) {
+        return new PeerUrlComparison(names, LIMIT, RETRY, NOPLogger.NOP_LOGGER);
+    }
+
+    private PeerUrlComparison(Names names, Duration limit, Duration retry, Logger log) {
+        this.log = log;
         this.names = names;
         this.retry = retry;
         this.deadlineNanos = System.nanoTime() + limit.toNanos();
@@ -119,7 +131,7 @@ public final class PeerUrlComparison {
             try {
                 String address = names.address(url.host()).getHostAddress();
                 String place = GoText.joinHostPort(address, url.port());
-                LOG.atInfo()
+                log.atInfo()
                         .setMessage("resolved URL Host")
                         .addKeyValue("url", url.text())
                         .addKeyValue("host", host)
@@ -140,7 +152,7 @@ public final class PeerUrlComparison {
     }
 
     private void missed(String message, EtcdUrl url, String host, UnknownNameException failure) {
-        LOG.atWarn()
+        log.atWarn()
                 .setMessage(message)
                 .addKeyValue("url", url.text())
                 .addKeyValue("host", host)

@@ -41,7 +41,7 @@ public record RestoredCluster(MemberIdentity identity, List<Member> members) {
         if (peerUrls == null) {
             throw new StartException("couldn't find local name \"" + name + "\" in the initial cluster configuration");
         }
-        Optional<String> error = AdvertisedUrls.error(name, peerUrls, told, new PeerUrlComparison(names));
+        Optional<String> error = AdvertisedUrls.error(name, peerUrls, told, PeerUrlComparison.withoutLog(names));
         if (error.isPresent()) {
             throw new StartException(error.get());
         }
