@@ -12,6 +12,7 @@ import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Tells reads that take about as long as a get from those that may take long. A limit does not make a range short,
@@ -21,25 +22,25 @@ public final class ShortReads {
     private ShortReads() {}
 
     public static boolean isShort(StoreState state, RangeRequest request) {
-        if (request.getRangeEnd().isEmpty()) {
-            return true;
-        }
-        try (ReadView view = state.open()) {
-            return isShort(view, request);
-        }
+        return isShort(request, range -> isShort(state, range));
     }
 
     public static boolean isShort(ReadView view, RangeRequest request) {
+        return isShort(request, range -> isShort(view, range));
+    }
+
+    /** @param hasFewKeys is asked only if the request alone does not decide */
+    private static boolean isShort(RangeRequest request, Predicate<KeyRange> hasFewKeys) {
         return request.getRangeEnd().isEmpty()
                 || (request.getSortTarget() != SortTarget.VALUE
-                        && isShort(view, KeyRange.of(request.getKey(), request.getRangeEnd())));
+                        && hasFewKeys.test(KeyRange.of(request.getKey(), request.getRangeEnd())));
     }
 
     /** @param request has only ranges as operations */
     public static boolean isShort(StoreState state, TxnRequest request) {
         return request.getCompareList().stream()
                         .allMatch(compare -> compare.getRangeEnd().isEmpty()
-                                || isShort(state, compare.getKey(), compare.getRangeEnd()))
+                                || isShort(state, KeyRange.of(compare.getKey(), compare.getRangeEnd())))
                 && areShort(state, request.getSuccessList())
                 && areShort(state, request.getFailureList());
     }
@@ -48,9 +49,9 @@ public final class ShortReads {
         return operations.stream().allMatch(operation -> isShort(state, operation.getRequestRange()));
     }
 
-    private static boolean isShort(StoreState state, ByteString key, ByteString rangeEnd) {
+    private static boolean isShort(StoreState state, KeyRange range) {
         try (ReadView view = state.open()) {
-            return isShort(view, KeyRange.of(key, rangeEnd));
+            return isShort(view, range);
         }
     }
 
