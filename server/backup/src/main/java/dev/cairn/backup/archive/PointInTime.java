@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
@@ -49,6 +50,9 @@ public final class PointInTime {
      */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(15);
 
+    /** A working archive records a change within a second, so a record this close to a time may stand for it. */
+    private static final Duration RESOLUTION = Duration.ofSeconds(2);
+
     /** A new writer creates its first segment within this time after the election, unless its directory fails. */
     private static final Duration TAKE_OVER_MAX = Duration.ofMinutes(1);
 
@@ -62,6 +66,16 @@ public final class PointInTime {
     private final Instant time;
     private final List<String> notes = new ArrayList<>();
     private final List<String> damage = new ArrayList<>();
+
+    /** For a target time: the records with the first revision, and the first settings, that are not restored. */
+    private final List<LaterRecord> omitted = new ArrayList<>();
+
+    /**
+     * A record after the target time.
+     *
+     * @param takesOver whether it is the first of its writer
+     */
+    private record LaterRecord(Instant time, boolean takesOver) {}
 
     /** The first groups of a segment, which the search has used. The file may have grown since. */
     private record Prefix(Segment segment, long groups) {}
@@ -114,9 +128,12 @@ public final class PointInTime {
                 .filter(later -> later.getValue().settings().index() > search.index())
                 .filter(later -> differFromRestored(later.getValue().settings()))
                 .findFirst()
-                .ifPresent(later -> notes.add("A change of users, roles or quotas that was archived at "
-                        + later.getKey() + " is not restored; the previous record is from " + time
-                        + ". If it was made before --to-time, repeat it or use --to-revision=" + revision + "."));
+                .ifPresent(later -> {
+                    omitted.add(later.getKey());
+                    notes.add("A change of users, roles or quotas that was archived at "
+                            + later.getKey().time() + " is not restored; the previous record is from " + time
+                            + ". If it was made before --to-time, repeat it or use --to-revision=" + revision + ".");
+                });
     }
 
     /** Compares the rows, because a writer that restarts records the same settings with a higher index. */
@@ -135,18 +152,29 @@ public final class PointInTime {
     }
 
     private void noteNextRevision(Search search) {
-        Instant next = search.later.get(revision + 1);
+        LaterRecord next = search.later.get(revision + 1);
         if (next != null) {
-            String first =
-                    "Revision " + (revision + 1) + " is the first that is not restored. It was archived at " + next;
-            notes.add(
-                    Duration.between(time, next).compareTo(SILENCE_MAX) > 0
-                            ? "Warning: no revision was archived after " + time
-                                    + ", so writes from before --to-time may be missing. " + first
-                                    + ". Unless the cluster was down, compare some later revisions with --to-revision."
-                            : first + "; the previous record is from " + time
-                                    + ". If the archive was behind, it may have been"
-                                    + " written before --to-time; then use --to-revision.");
+            omitted.add(next);
+            notes.add("Revision " + (revision + 1) + " is the first that is not restored. It was archived at "
+                    + next.time() + "; the previous record is from " + time + ". If the archive was behind, it may"
+                    + " have been written before --to-time; then use --to-revision.");
+        }
+    }
+
+    /**
+     * Nothing records when a change was committed. So a change that was archived at the end of a pause may have been
+     * made at any time in that pause.
+     */
+    private void refuseInPause(Instant target) throws ArchiveException {
+        if (Duration.between(time, target).compareTo(RESOLUTION) <= 0) {
+            return;
+        }
+        for (LaterRecord next : omitted) {
+            if (next.takesOver() || Duration.between(time, next.time()).compareTo(SILENCE_MAX) > 0) {
+                throw new ArchiveException(target + " cannot be restored: the archive paused from " + time + " to "
+                        + next.time() + ", so it does not show which changes were made by then; choose one of these"
+                        + " times, or --to-revision=" + revision + " or a later revision");
+            }
         }
     }
 
@@ -206,6 +234,16 @@ public final class PointInTime {
      * @throws ArchiveException when the target cannot be restored. The message says why the first attempt failed.
      */
     public static PointInTime find(
+            Path place, Catalog catalog, Fetcher fetcher, Target target, boolean withoutHash, WorkProgress progress)
+            throws IOException {
+        PointInTime found = search(place, catalog, fetcher, target, withoutHash, progress);
+        if (target instanceof Target.AtTime at) {
+            found.refuseInPause(at.time());
+        }
+        return found;
+    }
+
+    private static PointInTime search(
             Path place, Catalog catalog, Fetcher fetcher, Target target, boolean withoutHash, WorkProgress progress)
             throws IOException {
         if (catalog.fulls().isEmpty()) {
@@ -310,10 +348,11 @@ public final class PointInTime {
         /**
          * For a target time: when the first revisions after that time were archived, from one group of each segment.
          */
-        private final NavigableMap<Long, Instant> later = new TreeMap<>();
+        private final NavigableMap<Long, LaterRecord> later = new TreeMap<>();
 
         /** For a target time: the first settings that were archived after that time, from one group of each segment. */
-        private final NavigableMap<Instant, ArchivedSettings> laterSettings = new TreeMap<>();
+        private final NavigableMap<LaterRecord, ArchivedSettings> laterSettings =
+                new TreeMap<>(Comparator.comparing(LaterRecord::time));
 
         /** The revision that had been reached at the last damage, not counting the torn end of a segment. */
         private long flawRevision = -1;
@@ -368,16 +407,18 @@ public final class PointInTime {
         /**
          * Whether a segment matters although the time seems to be reached. A deposed leader may have recorded that
          * nothing was written while its successor took writes. If the successor archived them before the time, they are
-         * restored. If it began only afterwards, its first segment has them, and a note must name them.
+         * restored. If it began only afterwards, its first segment has them, and they put the time in doubt.
          */
         private boolean mayTellOf(Segment segment, Target.AtTime target) {
             Duration after = Duration.between(target.time(), Instant.ofEpochMilli(segment.created()));
             if (after.compareTo(Duration.ZERO) <= 0) {
                 return true;
             }
-            return after.compareTo(TAKE_OVER_MAX) <= 0
-                    && !later.containsKey(reached + 1)
-                    && used.stream().noneMatch(prefix -> prefix.segment().timeline() == segment.timeline());
+            return after.compareTo(TAKE_OVER_MAX) <= 0 && !later.containsKey(reached + 1) && isOfNewWriter(segment);
+        }
+
+        private boolean isOfNewWriter(Segment segment) {
+            return used.stream().noneMatch(prefix -> prefix.segment().timeline() == segment.timeline());
         }
 
         /**
@@ -430,11 +471,13 @@ public final class PointInTime {
                         // This group is after the target time, and the segment continues the revisions reached so far.
                         // So nothing that was archived before the target time is missing.
                         seenUntil = time;
+                        LaterRecord next = new LaterRecord(
+                                time, groups == 0 && segment.timeline() != full.timeline() && isOfNewWriter(segment));
                         group.rows()
-                                .forEach(row -> later.putIfAbsent(row.revision().main(), time));
+                                .forEach(row -> later.putIfAbsent(row.revision().main(), next));
                         group.settings().stream()
                                 .filter(each -> each.from() <= reached)
-                                .forEach(each -> laterSettings.put(time, each));
+                                .forEach(each -> laterSettings.put(next, each));
                         passedTarget = true;
                         break;
                     }

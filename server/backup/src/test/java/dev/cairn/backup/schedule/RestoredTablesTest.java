@@ -1,7 +1,9 @@
 package dev.cairn.backup.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.archive.Group;
 import dev.cairn.backup.archive.PointInTime;
@@ -177,14 +179,17 @@ class RestoredTablesTest {
     }
 
     @Test
-    void shouldWarnOfAUserWhoseDeletionWasArchivedLate() throws IOException {
+    void shouldNotSilentlyRestoreAUserWhoseDeletionWasArchivedLate() throws IOException {
         fixture.set(Table.AUTH_USERS, "dismissed", "");
         archive.work();
         fixture.set(Table.AUTH_USERS, "dismissed", null);
         fixture.pass(Duration.ofMinutes(2));
         archive.work();
 
-        assertThat(fixture.find(new Target.AtTime(fixture.now().minusSeconds(60)))
+        assertThatThrownBy(() -> fixture.find(new Target.AtTime(fixture.now().minusSeconds(60))))
+                .isInstanceOf(ArchiveException.class)
+                .hasMessageContainingAll("paused", "--to-revision=2");
+        assertThat(fixture.find(new Target.AtTime(fixture.now().minusSeconds(119)))
                         .notes())
                 .singleElement()
                 .asString()

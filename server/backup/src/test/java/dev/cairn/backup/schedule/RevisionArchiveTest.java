@@ -337,8 +337,9 @@ class RevisionArchiveTest {
         FullBackup.Result full = fixture.full();
         NavigableMap<Instant, Long> known = new TreeMap<>();
         known.put(full.time(), full.revision());
-        for (int round = 0; round < 30; round++) {
-            fixture.pass(Duration.ofMillis(1 + fixture.random.nextInt(20_000)));
+        for (int round = 0; round < 60; round++) {
+            // With longer steps, the archive would seem to have paused.
+            fixture.pass(Duration.ofMillis(1 + fixture.random.nextInt(5_000)));
             if (fixture.random.nextInt(3) > 0) {
                 fixture.write(fixture.random.nextInt(4));
             }
@@ -368,7 +369,7 @@ class RevisionArchiveTest {
     }
 
     @Test
-    void shouldWarnOfRevisionsThatWereArchivedAfterTheTime() throws IOException {
+    void shouldRefuseATimeAtWhichTheArchiveHadPaused() throws IOException {
         RevisionArchive archive = fixture.archive(1);
         archive.work();
         FullBackup.Result full = fixture.full();
@@ -381,16 +382,44 @@ class RevisionArchiveTest {
         fixture.pass(Duration.ofMinutes(1));
         archive.work();
 
-        assertThat(fixture.find(new Target.AtTime(behind)).notes())
-                .singleElement()
-                .asString()
-                .contains(
-                        "Warning: no revision was archived",
-                        "Revision " + (full.revision() + 1),
-                        "archived at " + caughtUp,
-                        "--to-revision");
-        assertThat(fixture.find(new Target.AtTime(caughtUp.plusSeconds(1))).notes())
-                .isEmpty();
+        assertThatThrownBy(() -> fixture.find(new Target.AtTime(behind)))
+                .isInstanceOf(ArchiveException.class)
+                .hasMessageContainingAll("paused", " to " + caughtUp, "--to-revision=" + full.revision() + " ");
+        assertThat(fixture.find(new Target.AtTime(full.time().plusSeconds(1))).revision())
+                .isEqualTo(full.revision());
+        PointInTime after = fixture.find(new Target.AtTime(caughtUp));
+        assertThat(after.revision()).isEqualTo(fixture.store.currentRevision());
+        assertThat(after.notes()).isEmpty();
+    }
+
+    @Test
+    void shouldRestoreATimeInAPauseWithoutWrites() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        FullBackup.Result full = fixture.full();
+        fixture.pass(Duration.ofMinutes(1));
+        Instant idle = fixture.now();
+        fixture.pass(Duration.ofMinutes(1));
+        archive.work();
+        fixture.write(1);
+        fixture.pass(Duration.ofSeconds(1));
+        archive.work();
+
+        assertThat(fixture.find(new Target.AtTime(idle)).revision()).isEqualTo(full.revision());
+    }
+
+    @Test
+    void shouldRestoreATimeBetweenTheRecordsOfAnIdleArchive() throws IOException {
+        RevisionArchive archive = fixture.archive(1);
+        archive.work();
+        FullBackup.Result full = fixture.full();
+        fixture.pass(Duration.ofSeconds(5));
+        Instant idle = fixture.now();
+        fixture.pass(Duration.ofSeconds(4));
+        fixture.write(1);
+        archive.work();
+
+        assertThat(fixture.find(new Target.AtTime(idle)).revision()).isEqualTo(full.revision());
     }
 
     @Test

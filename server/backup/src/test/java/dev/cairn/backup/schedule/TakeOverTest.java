@@ -3,7 +3,9 @@ package dev.cairn.backup.schedule;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import java.io.IOException;
@@ -68,6 +70,21 @@ class TakeOverTest {
                 .singleElement()
                 .asString()
                 .contains("Revision " + cluster.revision() + " is the first that is not restored");
+    }
+
+    @Test
+    void shouldRefuseATimeWhileNoWriterHadTakenOver() {
+        cluster.unreachable.add(1L);
+        cluster.elect(2);
+        cluster.fixture.put("key", 0);
+        passSeconds(4);
+        assertThat(cluster.writers()).isEmpty();
+        Target target = new Target.AtTime(cluster.fixture.now());
+        passSeconds(4);
+
+        assertThatThrownBy(() -> cluster.restore(target))
+                .isInstanceOf(ArchiveException.class)
+                .hasMessageContainingAll("paused", "--to-revision=" + (cluster.revision() - 1) + " ");
     }
 
     private void passSeconds(int seconds) {
