@@ -203,10 +203,15 @@ public final class LeaseService {
         private void forward(AuthInfo who, ResponseReservation memory) throws KvException {
             KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, FORWARDED_COPIES));
             memory.handOver();
-            leader.timeToLive(request, Completion.of(response -> answer(who, response.toBuilder(), memory), error -> {
-                memory.closeAsOwner();
-                fail(error);
-            }));
+            leader.timeToLive(
+                    request,
+                    Completion.of(
+                            response -> answer(who, response.toBuilder(), memory),
+                            error -> {
+                                memory.closeAsOwner();
+                                fail(error);
+                            },
+                            this::isAbandoned));
         }
 
         private void answer(AuthInfo who, LeaseTimeToLiveResponse.Builder found, ResponseReservation memory) {

@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to the leader, and gives each up as soon as this member knows another leader. A leader that is frozen
- * or cut off neither answers nor closes the connection. Thread-safe; never blocks.
+ * Sends requests to the leader. An attempt ends as soon as its client has left, or this member knows another leader. A
+ * leader that is frozen or cut off neither answers nor closes the connection. Thread-safe; never blocks.
  *
  * <p>Each request in flight takes a connection. The others wait in the order of their arrival. Each of them belongs to
  * an open call, so the transport bounds their number.
@@ -107,7 +107,7 @@ final class LeaderRequests {
         private void attempt() {
             long leader = status.leader();
             Runnable local = leader == cluster.localId() ? localService() : null;
-            if (System.nanoTime() - deadlineNanos >= 0) {
+            if (System.nanoTime() - deadlineNanos >= 0 || completion.isAbandoned()) {
                 passOn();
                 completion.fail(leader == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
             } else if (local != null) {
@@ -138,7 +138,7 @@ final class LeaderRequests {
             String url = leader.peerUrls().get(at);
             Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
             CompletableFuture<PeerClient.Reply> exchange = client.exchange("POST", url, path, headers, body, left);
-            cancelWhenReplaced(leader.id(), exchange);
+            cancelWhenUseless(leader.id(), exchange);
             exchange.whenComplete((reply, failure) -> {
                 boolean ended = true;
                 try {
@@ -152,6 +152,15 @@ final class LeaderRequests {
                     post(leader, at + 1);
                 }
             });
+        }
+
+        private void cancelWhenUseless(long leader, CompletableFuture<?> reply) {
+            long current = status.leader();
+            if ((current != 0 && current != leader) || completion.isAbandoned()) {
+                reply.cancel(false);
+            } else if (!reply.isDone()) {
+                later(() -> cancelWhenUseless(leader, reply));
+            }
         }
     }
 
@@ -172,15 +181,6 @@ final class LeaderRequests {
             timer.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             // The event loops have ended, and with them the connection of the client.
-        }
-    }
-
-    private void cancelWhenReplaced(long leader, CompletableFuture<?> reply) {
-        long current = status.leader();
-        if (current != 0 && current != leader) {
-            reply.cancel(false);
-        } else if (!reply.isDone()) {
-            later(() -> cancelWhenReplaced(leader, reply));
         }
     }
 }

@@ -23,14 +23,17 @@ import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
 import dev.cairn.proto.leasepb.LeaseInternalRequest;
 import dev.cairn.proto.leasepb.LeaseInternalResponse;
+import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.Router;
 import java.time.Duration;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the lease requests that followers forward to the leader: renewals and time to live, which only the leader's
@@ -86,7 +89,7 @@ public final class LeaseForwarding {
     }
 
     private interface Page {
-        CompletionStage<HttpResponse> answer(byte[] body) throws InvalidProtocolBufferException;
+        CompletionStage<HttpResponse> answer(HttpRequest request) throws InvalidProtocolBufferException;
     }
 
     private static CompletionStage<HttpResponse> handlePost(HttpRequest request, Page page) {
@@ -97,14 +100,14 @@ public final class LeaseForwarding {
             return error(413, "request body too large");
         }
         try {
-            return page.answer(request.body());
+            return page.answer(request);
         } catch (InvalidProtocolBufferException e) {
             return error(400, "error unmarshalling request");
         }
     }
 
-    private CompletionStage<HttpResponse> renew(byte[] body) throws InvalidProtocolBufferException {
-        long lease = LeaseKeepAliveRequest.parseFrom(body).getID();
+    private CompletionStage<HttpResponse> renew(HttpRequest http) throws InvalidProtocolBufferException {
+        long lease = LeaseKeepAliveRequest.parseFrom(http.body()).getID();
         FailPoint.BEFORE_SERVE_HTTP_LEASE_RENEW.hit();
         CompletableFuture<Renewal> outcome = new CompletableFuture<>();
         renewals.renew(lease, Completion.of(outcome::complete, error -> outcome.cancel(false)));
@@ -125,28 +128,42 @@ public final class LeaseForwarding {
         };
     }
 
-    private CompletionStage<HttpResponse> timeToLive(byte[] body) throws InvalidProtocolBufferException {
-        LeaseTimeToLiveRequest request = LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
+    private CompletionStage<HttpResponse> timeToLive(HttpRequest http) throws InvalidProtocolBufferException {
+        LeaseTimeToLiveRequest request =
+                LeaseInternalRequest.parseFrom(http.body()).getLeaseTimeToLiveRequest();
+        HttpConnection connection = http.connection();
+        if (connection != null) {
+            connection.endSoonAfterInput();
+        }
         return caughtUp()
                 .thenComposeAsync(
-                        caughtUp -> caughtUp ? timeToLive(request) : late(),
+                        caughtUp -> caughtUp ? timeToLive(request, connection) : late(),
                         TimeToLives.executorFor(lessor, request, readers));
     }
 
-    private CompletionStage<HttpResponse> timeToLive(LeaseTimeToLiveRequest request) {
+    private CompletionStage<HttpResponse> timeToLive(
+            LeaseTimeToLiveRequest request, @Nullable HttpConnection connection) {
         FailPoint.BEFORE_LOOKUP_WHEN_FORWARD_LEASE_TIME_TO_LIVE.hit();
         try (ResponseReservation memory = ResponseReservation.urgent(responses)) {
             KvException.takeOrThrow(memory, TimeToLives.responseBytes(lessor, request, COPIES));
-            return lookUp(request);
+            return lookUp(request, () -> endIfLost(connection));
+        } catch (CancellationException e) {
+            return late();
         } catch (KvException e) {
             return error(TOO_LARGE, EtcdError.RESPONSE_TOO_LARGE.message());
         }
     }
 
-    private CompletionStage<HttpResponse> lookUp(LeaseTimeToLiveRequest request) {
+    private static void endIfLost(@Nullable HttpConnection connection) {
+        if (connection != null && connection.isLost()) {
+            throw new CancellationException();
+        }
+    }
+
+    private CompletionStage<HttpResponse> lookUp(LeaseTimeToLiveRequest request, Runnable check) {
         LeaseTimeToLiveResponse.Builder response;
         try {
-            response = TimeToLives.lookUp(lessor, request);
+            response = TimeToLives.lookUp(lessor, request, check);
         } catch (LeaseException e) {
             return notPrimary(500);
         }

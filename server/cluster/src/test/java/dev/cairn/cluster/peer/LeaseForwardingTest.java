@@ -20,11 +20,16 @@ import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.leasepb.LeaseInternalRequest;
 import dev.cairn.proto.leasepb.LeaseInternalResponse;
+import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.Router;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.ScheduledExecutorService;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,6 +48,31 @@ class LeaseForwardingTest {
 
     private int longReads;
 
+    private record Connection(boolean isLost) implements HttpConnection {
+        @Override
+        public ScheduledExecutorService eventLoop() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public SocketAddress remoteAddress() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public SocketAddress localAddress() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public @Nullable SSLSession session() {
+            return null;
+        }
+
+        @Override
+        public void whenLost(Runnable task) {}
+    }
+
     private void read(Runnable task) {
         longReads++;
         task.run();
@@ -54,13 +84,17 @@ class LeaseForwardingTest {
     }
 
     private HttpResponse timeToLive(boolean keys) {
+        return timeToLive(keys, null);
+    }
+
+    private HttpResponse timeToLive(boolean keys, @Nullable HttpConnection connection) {
         LeaseTimeToLiveRequest request =
                 LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(keys).build();
         byte[] body = LeaseInternalRequest.newBuilder()
                 .setLeaseTimeToLiveRequest(request)
                 .build()
                 .toByteArray();
-        return router.handle(HttpRequest.of("POST", LeaseForwarding.TIME_TO_LIVE, Map.of(), body))
+        return router.handle(HttpRequest.of("POST", LeaseForwarding.TIME_TO_LIVE, Map.of(), body, false, connection))
                 .toCompletableFuture()
                 .join();
     }
@@ -95,6 +129,17 @@ class LeaseForwardingTest {
 
         assertThat(timeToLive(true).status()).isEqualTo(200);
         assertThat(longReads).isOne();
+    }
+
+    @Test
+    void shouldEndALongListWhenTheFollowerHasLeft() {
+        for (int i = 0; i < 1000; i++) {
+            lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("k" + i)));
+        }
+        lessor.attachedAll();
+        assertThat(timeToLive(true, new Connection(false)).status()).isEqualTo(200);
+        assertThat(timeToLive(true, new Connection(true)).status()).isEqualTo(REQUEST_TIMEOUT);
+        assertThat(responses.used()).isZero();
     }
 
     @Test

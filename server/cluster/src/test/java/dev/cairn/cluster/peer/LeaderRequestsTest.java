@@ -1,0 +1,145 @@
+package dev.cairn.cluster.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.cairn.config.EtcdUrl;
+import dev.cairn.member.api.Completion;
+import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.peers.PeerClient;
+import dev.cairn.peers.PeerNetwork;
+import dev.cairn.peers.PeerRoutes;
+import dev.cairn.transport.http.HttpConnection;
+import dev.cairn.transport.http.HttpResponse;
+import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.net.HttpListeners;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Goal: a forwarded request lasts as long as its client waits. Method: the test plays the leader's peer port. */
+@Timeout(20)
+class LeaderRequestsTest {
+    private static final long LEADER = 2;
+
+    private record Follower(long leader, long term, long committedIndex, long appliedIndex) implements MemberStatus {
+        @Override
+        public boolean isLearner() {
+            return false;
+        }
+
+        @Override
+        public boolean isLeader() {
+            return false;
+        }
+    }
+
+    private record Arrival(CompletableFuture<HttpResponse> response, CompletableFuture<Void> lost) {}
+
+    private final EventLoops loops = EventLoops.open();
+    private final HttpListeners port = HttpListeners.on(loops, false);
+    private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
+    private final Cluster cluster = new Cluster(new MemberIdentity(0xc1, 1), store);
+    private final BlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
+    private final LeaderRequests requests = new LeaderRequests(
+            cluster,
+            new Follower(LEADER, 1, 1, 1),
+            new PeerClient(new PeerNetwork(
+                    loops.group(),
+                    loops.tcpClient(),
+                    loops.unixClient(),
+                    ForkJoinPool.commonPool(),
+                    null,
+                    PeerRoutes.DIRECT,
+                    loops.names(),
+                    loops.dials())),
+            loops.group(),
+            Runnable::run,
+            Duration.ofHours(1));
+
+    private volatile boolean clientHasLeft;
+
+    @BeforeEach
+    void serve() throws IOException {
+        var address = (InetSocketAddress) port.bind(
+                new EtcdUrl("http", "127.0.0.1", 0, "http://127.0.0.1:0"),
+                request -> {
+                    Arrival arrival = new Arrival(new CompletableFuture<>(), new CompletableFuture<>());
+                    HttpConnection connection = Objects.requireNonNull(request.connection());
+                    connection.endWithInput();
+                    connection.whenLost(() -> arrival.lost().complete(null));
+                    arrivals.add(arrival);
+                    return arrival.response();
+                },
+                1 << 20);
+        port.serve();
+        cluster.add(new Member(LEADER, List.of("http://127.0.0.1:" + address.getPort()), false, "", List.of()));
+    }
+
+    @AfterEach
+    void stop() {
+        port.stop(Duration.ZERO);
+        loops.close();
+        store.close();
+    }
+
+    @Test
+    void shouldEndTheRequestAtTheLeaderWhenItsClientLeaves() throws Exception {
+        CompletableFuture<String> outcome = forward();
+        Arrival arrival = arrivals.take();
+        clientHasLeft = true;
+
+        arrival.lost().get();
+        assertThat(outcome.get()).isEqualTo("TIMEOUT");
+        assertThat(arrivals).isEmpty();
+    }
+
+    @Test
+    void shouldNotSendTheRequestOfAClientThatHasLeft() throws Exception {
+        clientHasLeft = true;
+        assertThat(forward().get()).isEqualTo("TIMEOUT");
+        assertThat(arrivals).isEmpty();
+    }
+
+    @Test
+    void shouldRepeatTheRequestOfAClientThatWaits() throws Exception {
+        CompletableFuture<String> outcome = forward();
+        arrivals.take().response().complete(HttpResponse.notFound());
+        arrivals.take().response().complete(HttpResponse.plain(200, ""));
+        assertThat(outcome.get()).isEqualTo("served");
+    }
+
+    private CompletableFuture<String> forward() {
+        CompletableFuture<String> outcome = new CompletableFuture<>();
+        Completion<String> completion =
+                Completion.of(outcome::complete, error -> outcome.complete(error.name()), () -> clientHasLeft);
+        requests.new Request("/", Map.of(), new byte[0], completion) {
+            @Override
+            boolean onReply(String url, PeerClient.@Nullable Reply reply) {
+                if (reply == null || reply.status() != 200) {
+                    return false;
+                }
+                completion.complete("served");
+                return true;
+            }
+        }.send();
+        return outcome;
+    }
+}
