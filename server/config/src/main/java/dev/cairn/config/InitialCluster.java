@@ -10,6 +10,12 @@ import java.util.stream.Collectors;
  * Stateless.
  */
 public final class InitialCluster {
+    /** The default of every flag for peer URLs. */
+    public static final String DEFAULT_PEER_URL = "http://localhost:2380";
+
+    /** The default of {@code --initial-cluster}. */
+    public static final String DEFAULT = "default=" + DEFAULT_PEER_URL;
+
     private InitialCluster() {}
 
     /**

@@ -48,8 +48,8 @@ final class Options {
             "true",
             Section.MEMBER,
             "Shorten the first election timeout after a start.");
-    static final Option<List<EtcdUrl>> LISTEN_PEER_URLS =
-            urls("listen-peer-urls", "http://localhost:2380", Section.MEMBER, "URLs to listen on for peer traffic.");
+    static final Option<List<EtcdUrl>> LISTEN_PEER_URLS = urls(
+            "listen-peer-urls", InitialCluster.DEFAULT_PEER_URL, Section.MEMBER, "URLs to listen on for peer traffic.");
     static final Option<List<EtcdUrl>> LISTEN_CLIENT_URLS = urls(
             "listen-client-urls",
             "http://localhost:2379",
@@ -144,12 +144,12 @@ final class Options {
     // Clustering
     static final Option<List<EtcdUrl>> INITIAL_ADVERTISE_PEER_URLS = urls(
             "initial-advertise-peer-urls",
-            "http://localhost:2380",
+            InitialCluster.DEFAULT_PEER_URL,
             Section.CLUSTERING,
             "Peer URLs that this member advertises to the other members.");
     static final Option<String> INITIAL_CLUSTER = string(
             "initial-cluster",
-            "default=http://localhost:2380",
+            InitialCluster.DEFAULT,
             Section.CLUSTERING,
             "Initial members of the cluster, as comma-separated name=url pairs.");
     static final Option<String> INITIAL_CLUSTER_STATE = choice(

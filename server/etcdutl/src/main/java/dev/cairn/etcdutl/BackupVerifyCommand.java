@@ -3,6 +3,7 @@ package dev.cairn.etcdutl;
 import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.config.InitialCluster;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
@@ -36,7 +37,6 @@ import picocli.CommandLine.Option;
         },
         mixinStandardHelpOptions = true)
 final class BackupVerifyCommand implements Callable<Integer> {
-    private static final String PEER_URL = "http://localhost:2380";
     private static final int PROBLEMS_MAX = 100;
 
     /** How far the clocks of the leader and of this machine may differ. */
@@ -74,8 +74,8 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     (origin, first) -> null,
                     progress);
             RestoredDirectory directory = RestoredDirectory.at(scratch, Optional.empty());
-            RestoredCluster cluster =
-                    RestoredCluster.of("default", "default=" + PEER_URL, "verify", PEER_URL, new SystemNames());
+            RestoredCluster cluster = RestoredCluster.of(
+                    "default", InitialCluster.DEFAULT, "verify", InitialCluster.DEFAULT_PEER_URL, new SystemNames());
             directory.write(source, cluster, RevisionBump.MARGIN, progress);
             problems.addAll(source.damage());
             problems.addAll(source.plan().obstacles());

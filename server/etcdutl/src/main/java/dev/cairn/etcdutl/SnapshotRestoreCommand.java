@@ -5,6 +5,7 @@ import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.config.GoSyntax;
+import dev.cairn.config.InitialCluster;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.storage.directory.BackupLink;
@@ -63,7 +64,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     @Option(
             names = "--initial-cluster",
             description = "Members of the new cluster, as comma-separated name=URL pairs.",
-            defaultValue = "default=http://localhost:2380")
+            defaultValue = InitialCluster.DEFAULT)
     private String initialCluster = "";
 
     @Option(
@@ -75,7 +76,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     @Option(
             names = "--initial-advertise-peer-urls",
             description = "Peer URLs of this member to advertise to the rest of the cluster.",
-            defaultValue = "http://localhost:2380")
+            defaultValue = InitialCluster.DEFAULT_PEER_URL)
     private String peerUrls = "";
 
     @Option(

@@ -3,6 +3,7 @@ package dev.cairn.cluster.peer;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.config.InitialCluster;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SharedLookups;
 import dev.cairn.gotext.GoErrors;
@@ -213,7 +214,7 @@ public final class PeerReports implements MemberReports {
     /** A member with data needs no {@code --initial-advertise-peer-urls}, so the default of that flag shows nothing. */
     private static boolean isMove(List<String> registered, List<String> advertised) {
         return !advertised.isEmpty()
-                && !advertised.equals(List.of("http://localhost:2380"))
+                && !advertised.equals(List.of(InitialCluster.DEFAULT_PEER_URL))
                 && Collections.disjoint(registered, advertised);
     }
 
