@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,16 +119,41 @@ class DamageDetectionTest {
     @Tag("long")
     @Tag("faults")
     @MostlyWaits
-    void shouldNotReplaceAMemberWhileTheLeaderDiffers() throws KvException {
+    void shouldRepairAMemberWithAKeyThatNobodyHasWritten() throws KvException {
+        try (ProcessCluster cluster = bootstrap()) {
+            String id = cluster.id(0);
+            ServerProcess member = cluster.member(0);
+            for (int i = 0; i < 30; i++) {
+                cluster.ctlUntilDone(0, "put", "key", "value");
+            }
+            member.terminate(LIMIT);
+            try (MvccStore store = openStore(member)) {
+                AppliedState applied = store.appliedState();
+                store.put(put("invented", ""));
+                store.applied(applied.index(), applied.term());
+            }
+            cluster.ctlUntilDone(1, "put", "key", "right");
+            cluster.start(0);
+
+            assertThat(member.log()).contains("the data differs from that of the majority");
+            assertThat(ctl(member, "get", "invented", "--consistency=s")).isBlank();
+            awaitRepair(cluster, 0, id);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("faults")
+    @MostlyWaits
+    void shouldNotReplaceAMemberWhileTheLeaderDiffers() throws IOException, KvException {
         try (ProcessCluster cluster =
                 bootstrap("--repair-empty-data-dir", "--snapshot-count=10", "--snapshot-catchup-entries=5")) {
             for (int i = 0; i < 30; i++) {
                 cluster.ctlUntilDone(0, "put", "key", "value");
             }
-            cluster.member(0).terminate(LIMIT);
-            diverge(cluster.member(0));
-            cluster.ctlUntilDone(1, "put", "key", "right");
-            cluster.start(0);
+            cluster.makeLeader(1);
+            divergeInThePast(cluster, 0);
+            assertThat(cluster.member(0).log()).doesNotContain("repair: begun");
             cluster.makeLeader(0);
             String members = cluster.ctlUntilDone(1, "member", "list");
             ServerProcess emptied = cluster.member(2);
@@ -138,7 +164,6 @@ class DamageDetectionTest {
 
             awaitLog(emptied, "docs/operate/runbooks.md#corrupt");
             assertThat(cluster.ctlUntilDone(1, "member", "list")).isEqualTo(members);
-            assertThat(cluster.ctlUntilDone(1, "get", "invented")).isBlank();
             emptied.kill();
             start.join();
         }
@@ -153,16 +178,43 @@ class DamageDetectionTest {
         return cluster;
     }
 
-    /** Gives the store a revision with a valid checksum that the cluster has never written. */
-    private static void diverge(ServerProcess member) throws KvException {
-        try (MvccStore store =
-                MvccStore.open(StoreOptions.lmdb(member.dataDirectory().resolve("member/lmdb"), 0))) {
-            AppliedState applied = store.appliedState();
-            store.put(PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("invented"))
-                    .build());
-            store.applied(applied.index(), applied.term());
+    /**
+     * Gives a follower another past revision than its peers, with a valid checksum. The hash that members compare all
+     * the time leaves out past revisions, so the member keeps running.
+     */
+    private void divergeInThePast(ProcessCluster cluster, int number) throws IOException, KvException {
+        ServerProcess member = cluster.member(number);
+        Path file = member.dataDirectory().resolve("member/lmdb/data.mdb");
+        cluster.awaitEqualStores();
+        member.terminate(LIMIT);
+        Path before = Files.copy(file, directory.resolve("before"));
+        cluster.start(number);
+        ctl(member, "put", "key", "written");
+        ctl(member, "put", "key", "current");
+        member.terminate(LIMIT);
+
+        AppliedState applied;
+        try (MvccStore after = openStore(member)) {
+            applied = after.appliedState();
         }
+        Files.move(before, file, StandardCopyOption.REPLACE_EXISTING);
+        try (MvccStore forged = openStore(member)) {
+            forged.put(put("key", "invented"));
+            forged.put(put("key", "current"));
+            forged.applied(applied.index(), applied.term());
+        }
+        cluster.start(number);
+    }
+
+    private static MvccStore openStore(ServerProcess stopped) {
+        return MvccStore.open(StoreOptions.lmdb(stopped.dataDirectory().resolve("member/lmdb"), 0));
+    }
+
+    private static PutRequest put(String key, String value) {
+        return PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setValue(ByteString.copyFromUtf8(value))
+                .build();
     }
 
     /** Cuts the store after its meta pages, which then refer to pages beyond the end of the file. */

@@ -95,6 +95,8 @@ class RunbookTest {
     }
 
     private void diagnoses() {
+        // DifferentDataTest checks this finding.
+        assertThat(run("different-data", 0, a).out()).isNotBlank().doesNotContain("different-data");
         assertThat(run("heavy-clients", 0, a).success()).contains("/kept/");
         assertThat(run("full-disk", 0, a).success()).contains("data/member/wal");
         assertThat(run("full-disk", 1, a).success()).contains("Finished defragmenting");
