@@ -27,8 +27,10 @@ import dev.cairn.storage.install.IncomingSnapshots;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +65,13 @@ final class SimProcess {
     final MemberChecks checks;
     final OpenRequests requests;
     final boolean used;
+
+    /** Whether it has started on {@link SimVolume#isRestored restored} files. */
+    final boolean restored;
+
+    /** The members that have sent it a history report from restored files. */
+    final Set<Long> restoredPeers = new HashSet<>();
+
     final CompletableFuture<Void> removal = new CompletableFuture<>();
     final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
@@ -78,6 +87,7 @@ final class SimProcess {
         ServerConfig config = machine.config();
         threads = new SimThreads(world.scheduler(), machine, this::isAlive);
         store = boot.store();
+        restored = machine.volume().isRestored();
         used = Supervisor.isUsed(store);
         incoming = machine.storage().incoming(boot);
         core = new MemberCore(

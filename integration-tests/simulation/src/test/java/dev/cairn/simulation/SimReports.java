@@ -67,8 +67,13 @@ final class SimReports {
         }
         latest.put(peer.cluster.localId(), new Delivery(peer, world.scheduler().now()));
         peer.history().receive(report);
+        if (process.restored) {
+            peer.restoredPeers.add(process.cluster.localId());
+        }
         for (PeerState state : peer.history().peers()) {
-            if (world.checked() && state.differs()) {
+            // Restored files really differ. A peer admits them if it has lost the directory IDs too.
+            boolean hasCause = peer.restored || peer.restoredPeers.contains(state.member());
+            if (world.checked() && state.differs() && !hasCause) {
                 throw new AssertionError("false alarm: " + machine + " at "
                         + peer.history().own().position() + " finds " + state);
             }
