@@ -134,15 +134,18 @@ final class MemberConnection implements Endpoint {
             CallStream.Listener<R> listener) {
         boolean wholeEvents = request instanceof WatchRequest watch
                 && !watch.getCreateRequest().getFragment();
-        RemoteCall<Q, R> call =
-                new RemoteCall<>(channel, method, wholeEvents ? WHOLE_EVENTS : CallOptions.DEFAULT, repeatable);
-        calls.add(call);
+        RemoteCall<Q, R> call = newCall(method, wholeEvents ? WHOLE_EVENTS : CallOptions.DEFAULT, repeatable);
         call.start(headers, request, new Delivery<>(call, request, listener));
         String why = retired;
         if (why != null) {
             call.redirect(why);
         }
         return call;
+    }
+
+    /** Returns a call that {@link #retire} can end once it has started. */
+    <Q, R> RemoteCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options, boolean repeatable) {
+        return new RemoteCall<>(channel, calls, method, options, repeatable);
     }
 
     private final class Delivery<Q, R> implements RemoteCall.Observer<R> {
@@ -194,7 +197,6 @@ final class MemberConnection implements Endpoint {
 
         @Override
         public void onClose(Status status) {
-            calls.remove(call);
             if (objection != null) {
                 listener.onClose(Status.UNAVAILABLE.withDescription(objection));
             } else if (call.mayHaveRun(status)) {

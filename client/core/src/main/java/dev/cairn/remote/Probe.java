@@ -272,7 +272,7 @@ final class Probe {
             Q request,
             Consumer<R> onResponse,
             Consumer<Status> onFailure) {
-        RemoteCall<Q, R> asking = new RemoteCall<>(link.channel, method, CallOptions.DEFAULT, true);
+        RemoteCall<Q, R> asking = link.newCall(method, CallOptions.DEFAULT, true);
         calls.add(asking);
         Consumer<Runnable> once = action -> network.execute(() -> {
             if (calls.remove(asking)) {

@@ -16,6 +16,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
 
     private final MethodDescriptor<Q, R> method;
     private final ClientCall<Q, R> call;
+    private final Set<RemoteCall<?, ?>> open;
     private final boolean repeatable;
 
     /** Whether each request has exactly one response. */
@@ -71,8 +73,17 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
     @GuardedBy("this")
     private boolean ended;
 
-    /** @param repeatable whether the request does no harm if it runs twice */
-    RemoteCall(Channel channel, MethodDescriptor<Q, R> method, CallOptions options, boolean repeatable) {
+    /**
+     * @param open the calls that keep the channel from closing. This one is among them from its start to its status.
+     * @param repeatable whether the request does no harm if it runs twice
+     */
+    RemoteCall(
+            Channel channel,
+            Set<RemoteCall<?, ?>> open,
+            MethodDescriptor<Q, R> method,
+            CallOptions options,
+            boolean repeatable) {
+        this.open = open;
         this.repeatable = repeatable;
         this.method = method;
         this.single = method.getType().serverSendsOneMessage() || method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
@@ -95,6 +106,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
     }
 
     synchronized void start(Metadata headers, Q request, Observer<R> observer) {
+        open.add(this);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -114,6 +126,7 @@ final class RemoteCall<Q, R> implements CallStream<Q> {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
+                        open.remove(RemoteCall.this);
                         observer.onClose(Objects.requireNonNullElse(interruption, status));
                     }
                 },
