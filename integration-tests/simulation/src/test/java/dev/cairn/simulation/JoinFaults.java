@@ -99,6 +99,12 @@ final class JoinFaults implements MembershipFaults {
             when(world.clusters()::hasServed, () -> later(random.nextLong(4 * SECOND), this::resize));
         }
         if (plan.staleNames()) {
+            if (!world.clusters().hasServed() && random.nextBoolean()) {
+                // The dangerous moment: an empty machine answers for the only one that has not started.
+                when(
+                        () -> absent().size() <= 1,
+                        () -> absent().forEach(last -> mislead(last, any(set.listed()), all -> true)));
+            }
             repeat(8 * SECOND, () -> mislead(any(set.machines())));
         }
         if (plan.lateCallsPerMille() > 0) {
@@ -133,6 +139,10 @@ final class JoinFaults implements MembershipFaults {
         SimMember first = set.listed().get(0);
         when(first::isUp, () -> stallSupervisor(first));
         when(() -> set.listed().stream().anyMatch(machine -> machine.process() != null), this::resize);
+    }
+
+    private List<SimMember> absent() {
+        return set.listed().stream().filter(machine -> !machine.isUp()).toList();
     }
 
     private void resize() {
@@ -185,6 +195,10 @@ final class JoinFaults implements MembershipFaults {
             case 1 -> any(set.machines());
             default -> stranger;
         };
+        mislead(victim, target, askers);
+    }
+
+    private void mislead(SimMember victim, @Nullable SimMember target, Predicate<SimMember> askers) {
         long nanos = random.nextLong(8 * SECOND);
         scheduler.note("the name of " + victim + " leads to " + target + ", " + nanos / MILLISECOND + " ms");
         world.names().mislead(victim.url(), askers, target, nanos);
@@ -292,7 +306,7 @@ final class JoinFaults implements MembershipFaults {
     /** Makes the checks that are left for the end of a run. This stops the machines. */
     Outcome finish() {
         for (SimMember machine : set.machines()) {
-            machine.bootstrap().checkBootstrapIds();
+            machine.bootstrap().checkConsent();
         }
         int setAside = 0;
         for (SimMember machine : set.machines()) {

@@ -362,7 +362,8 @@ enum PlantedBugs {
     }),
 
     /** An empty member takes any empty machine at a listed URL for the listed peer. */
-    BOOTSTRAPS_WITH_WHOEVER_ANSWERS("never empty with that list", () -> ignoringWhoAnswers(Presence.Kind.EMPTY)),
+    BOOTSTRAPS_WITH_WHOEVER_ANSWERS(
+            "never empty with that list", () -> ignoringWhoAnswers(Presence.Kind.UNDECIDED, Presence.Kind.EMPTY)),
 
     /** An empty member takes any cluster at a listed URL for its own. */
     JOINS_WHOEVER_ANSWERS("unrelated cluster", () -> ignoringWhoAnswers(Presence.Kind.RUNS)),
@@ -372,9 +373,7 @@ enum PlantedBugs {
         @Override
         @Nullable
         Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
-            return answer != null && answer.kind() == Presence.Kind.EMPTY
-                    ? agreement(config, answer.peerUrls())
-                    : answer;
+            return answer != null && !answer.hasData() ? agreement(config, answer.peerUrls()) : answer;
         }
     }),
 
@@ -456,16 +455,16 @@ enum PlantedBugs {
         }
     }
 
-    private static PlantedBug ignoringWhoAnswers(Presence.Kind kind) {
+    private static PlantedBug ignoringWhoAnswers(Presence.Kind... kinds) {
         return new PlantedBug() {
             @Override
             @Nullable
             Presence onPresence(ServerConfig config, String url, @Nullable Presence answer) {
-                if (answer == null || answer.kind() != kind) {
+                if (answer == null || !List.of(kinds).contains(answer.kind())) {
                     return answer;
                 }
                 return new Presence(
-                        kind,
+                        answer.kind(),
                         List.of(url),
                         answer.clusterId(),
                         answer.members(),

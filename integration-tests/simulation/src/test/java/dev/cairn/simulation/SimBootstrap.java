@@ -10,10 +10,10 @@ import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.mvcc.DamagedStoreException;
 import java.io.IOException;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stands for the part of the server's start that decides whether a member bootstraps, joins or restarts, and its ID.
@@ -26,9 +26,7 @@ final class SimBootstrap {
     /** With {@code --auto-join}: the lists with which the machine has started empty. */
     private final Set<List<Member>> lists = new HashSet<>();
 
-    /** With {@code --auto-join}: the first members of each cluster that the machine has bootstrapped. */
-    private final Set<List<Member>> bootstrapped = new LinkedHashSet<>();
-
+    private @Nullable String missingConsent;
     private MemberIdentity identity;
 
     /** Whether a start on an empty disk bootstraps the cluster. */
@@ -89,7 +87,7 @@ final class SimBootstrap {
             return opened(storage.rejoin(machine.config(), machine.limits().loops(), record, world.bug()));
         }
         if (record.step() == RepairRecord.Step.FOUNDING) {
-            bootstrapped.add(record.members());
+            noteMissingConsent(record.members());
             return opened(storage.bootstrap(machine.config(), machine.limits().loops(), record, world.bug()));
         }
         if (machine.config().autoJoin() && !storage.hasLog()) {
@@ -102,16 +100,21 @@ final class SimBootstrap {
         return open();
     }
 
-    /** Checks that the machine has bootstrapped only clusters whose members have all been empty, with the same list. */
-    void checkBootstrapIds() {
-        for (List<Member> initialMembers : bootstrapped) {
-            for (Member initialMember : initialMembers) {
-                SimMember peer = world.machineAt(initialMember.peerUrls().get(0));
-                if (!peer.bootstrap().lists.contains(initialMembers)) {
-                    throw new AssertionError("bootstrap: " + machine + " has bootstrapped a cluster of "
-                            + initialMembers.size() + ", but " + peer + " was never empty with that list");
-                }
+    /** All members must have been empty with the same list before. That they get it later excuses nothing. */
+    private void noteMissingConsent(List<Member> initialMembers) {
+        for (Member initialMember : initialMembers) {
+            SimMember peer = world.machineAt(initialMember.peerUrls().get(0));
+            if (!peer.bootstrap().lists.contains(initialMembers)) {
+                missingConsent = machine + " has bootstrapped a cluster of " + initialMembers.size() + ", but " + peer
+                        + " was never empty with that list";
             }
+        }
+    }
+
+    /** Runs at the end, so that the checks for worse effects of such a bootstrap come first. */
+    void checkConsent() {
+        if (missingConsent != null) {
+            throw new AssertionError("bootstrap: " + missingConsent);
         }
     }
 
