@@ -118,7 +118,8 @@ final class ForwardedRenewalsScenario {
         }
 
         @Override
-        public void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
+        public void timeToLive(
+                LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion, Runnable local) {
             completion.fail(EtcdError.TIMEOUT);
         }
     }

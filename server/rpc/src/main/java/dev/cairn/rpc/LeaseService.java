@@ -211,7 +211,11 @@ public final class LeaseService {
                                 memory.closeAsOwner();
                                 fail(error);
                             },
-                            this::isAbandoned));
+                            this::isAbandoned),
+                    () -> {
+                        memory.closeAsOwner();
+                        complete(who);
+                    });
         }
 
         private void answer(AuthInfo who, LeaseTimeToLiveResponse.Builder found, ResponseReservation memory) {

@@ -88,8 +88,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: the services respond correctly in states that only members of larger clusters reach. Method: the test sets
@@ -108,6 +111,9 @@ class ServicesTest {
     private ReadGate quorum = reads;
     private BiConsumer<Long, Completion<Long>> forwarding = (lease, then) -> then.complete(LEADERS_TTL);
     private NanoClock clock = System::nanoTime;
+
+    /** Makes this member the leader while it forwards the lookup of a lease. */
+    private @Nullable Runnable election;
 
     private final FakeStatus status = followerStatus();
 
@@ -548,11 +554,15 @@ class ServicesTest {
         assertThat(store.responseMemory().used()).isZero();
     }
 
-    @Test
-    void shouldListManyKeysOfALeaseOutsideTheEventLoop() throws LeaseException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldListManyKeysOfALeaseOutsideTheEventLoop(boolean electedMeanwhile) throws LeaseException {
         Lessor lessor = new Lessor(store, LessorOptions.forElection(10, 100), ExpirySink.NONE, System.nanoTime());
         lessor.grant(LEASE, 60, System.nanoTime());
-        lessor.promote(System.nanoTime(), 0);
+        election = () -> lessor.promote(System.nanoTime(), 0);
+        if (!electedMeanwhile) {
+            election.run();
+        }
         for (int i = 0; i < 1000; i++) {
             lessor.attach(LEASE, LeasedKey.of(ByteString.copyFromUtf8("key-" + i)));
         }
@@ -567,6 +577,7 @@ class ServicesTest {
         assertThat(asked.responses())
                 .singleElement()
                 .satisfies(left -> assertThat(left.getKeysCount()).isEqualTo(1000));
+        assertThat(store.responseMemory().used()).isZero();
     }
 
     @Test
@@ -625,7 +636,13 @@ class ServicesTest {
         }
 
         @Override
-        public void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
+        public void timeToLive(
+                LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion, Runnable local) {
+            if (election != null) {
+                election.run();
+                local.run();
+                return;
+            }
             completion.complete(LeaseTimeToLiveResponse.newBuilder()
                     .setID(request.getID())
                     .setTTL(LEADERS_TTL)

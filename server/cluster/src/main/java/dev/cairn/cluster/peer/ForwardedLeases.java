@@ -1,13 +1,11 @@
 package dev.cairn.cluster.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.cairn.lease.LeaseException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.Renewal;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
-import dev.cairn.member.api.TimeToLives;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -67,7 +65,8 @@ final class ForwardedLeases implements LeaderLessor {
     }
 
     @Override
-    public void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion) {
+    public void timeToLive(
+            LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion, Runnable local) {
         byte[] body = LeaseInternalRequest.newBuilder()
                 // Unknown fields could exceed the leader's limit for these requests.
                 .setLeaseTimeToLiveRequest(LeaseTimeToLiveRequest.newBuilder()
@@ -78,11 +77,10 @@ final class ForwardedLeases implements LeaderLessor {
         new LeaseRequest<LeaseTimeToLiveResponse>(LeaseForwarding.TIME_TO_LIVE, body, completion) {
             @Override
             void serveLocally() {
-                LeaseTimeToLiveResponse response = ownTimeToLive(request);
-                if (response == null) {
-                    retry();
+                if (lessor.isPrimary()) {
+                    local.run();
                 } else {
-                    completion.complete(response);
+                    retry();
                 }
             }
 
@@ -99,16 +97,6 @@ final class ForwardedLeases implements LeaderLessor {
                 return LeaseInternalResponse.parseFrom(answer).getLeaseTimeToLiveResponse();
             }
         }.send();
-    }
-
-    /** Null if the lessor is no longer or not yet the primary, or if its keys are not attached yet. */
-    private @Nullable LeaseTimeToLiveResponse ownTimeToLive(LeaseTimeToLiveRequest request) {
-        try {
-            LeaseTimeToLiveResponse.Builder response = TimeToLives.lookUp(lessor, request);
-            return response == null ? null : response.build();
-        } catch (LeaseException e) {
-            return null;
-        }
     }
 
     private abstract class LeaseRequest<V> extends LeaderRequests.Request {

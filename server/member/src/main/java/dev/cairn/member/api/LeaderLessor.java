@@ -14,6 +14,8 @@ public interface LeaderLessor {
     /**
      * Reads the remaining TTL of a lease. Completes with a response without header; its TTL is -1 when there is no such
      * lease.
+     *
+     * @param local runs instead of the completion if this member's own lessor becomes the primary in the meantime
      */
-    void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion);
+    void timeToLive(LeaseTimeToLiveRequest request, Completion<LeaseTimeToLiveResponse> completion, Runnable local);
 }

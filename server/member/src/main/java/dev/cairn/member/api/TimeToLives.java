@@ -35,14 +35,9 @@ public final class TimeToLives {
     /**
      * Returns the response without its header; null when keys are requested and not attached yet.
      *
+     * @param check runs after each slice of the keys, and may end the lookup by throwing
      * @throws LeaseException NOT_PRIMARY
      */
-    public static LeaseTimeToLiveResponse.@Nullable Builder lookUp(Lessor lessor, LeaseTimeToLiveRequest request)
-            throws LeaseException {
-        return lookUp(lessor, request, () -> {});
-    }
-
-    /** As the other overload. {@code check} runs after each slice of the keys, and may end the lookup by throwing. */
     public static LeaseTimeToLiveResponse.@Nullable Builder lookUp(
             Lessor lessor, LeaseTimeToLiveRequest request, Runnable check) throws LeaseException {
         Runnable endSlice = () -> {
