@@ -12,8 +12,6 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.PeerClient;
-import dev.cairn.peers.PeerNetwork;
-import dev.cairn.peers.PeerRoutes;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.net.EventLoops;
@@ -26,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -61,15 +58,7 @@ class LeaderRequestsTest {
     private final LeaderRequests requests = new LeaderRequests(
             cluster,
             new Follower(LEADER, 1, 1, 1),
-            new PeerClient(new PeerNetwork(
-                    loops.group(),
-                    loops.tcpClient(),
-                    loops.unixClient(),
-                    ForkJoinPool.commonPool(),
-                    null,
-                    PeerRoutes.DIRECT,
-                    loops.names(),
-                    loops.dials())),
+            PeerClients.plain(loops),
             loops.group(),
             Runnable::run,
             Duration.ofHours(1));

@@ -19,9 +19,6 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.peers.PeerClient;
-import dev.cairn.peers.PeerNetwork;
-import dev.cairn.peers.PeerRoutes;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;
@@ -33,7 +30,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -52,19 +48,8 @@ class PeerHashClientTest {
     private final List<HttpListeners> ports = new ArrayList<>();
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
     private final Cluster cluster = new Cluster(new MemberIdentity(CLUSTER, SELF), store);
-    private final PeerHashClient client = new PeerHashClient(
-            cluster,
-            new PeerClient(new PeerNetwork(
-                    loops.group(),
-                    loops.tcpClient(),
-                    loops.unixClient(),
-                    ForkJoinPool.commonPool(),
-                    null,
-                    PeerRoutes.DIRECT,
-                    loops.names(),
-                    loops.dials())),
-            Duration.ofSeconds(10),
-            member -> true);
+    private final PeerHashClient client =
+            new PeerHashClient(cluster, PeerClients.plain(loops), Duration.ofSeconds(10), member -> true);
 
     private static final LocalHashes HASHES = new LocalHashes() {
         @Override

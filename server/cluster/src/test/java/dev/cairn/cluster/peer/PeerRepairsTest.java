@@ -11,8 +11,6 @@ import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
 import dev.cairn.member.repair.ReplaceResponse.Kind;
 import dev.cairn.peers.PeerClient;
-import dev.cairn.peers.PeerNetwork;
-import dev.cairn.peers.PeerRoutes;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.Router;
 import dev.cairn.transport.net.EventLoops;
@@ -25,7 +23,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,20 +55,11 @@ class PeerRepairsTest {
         });
         var address = (InetSocketAddress) port.bind(EtcdUrl.parse("http://127.0.0.1:0"), earlier, 1 << 20);
         port.serve();
-        var network = new PeerNetwork(
-                loops.group(),
-                loops.tcpClient(),
-                loops.unixClient(),
-                ForkJoinPool.commonPool(),
-                null,
-                PeerRoutes.DIRECT,
-                loops.names(),
-                loops.dials());
         var request = new ReplaceRequest(
                 NOBODY, "m", List.of("http://127.0.0.1:1"), false, true, false, ReplaceRequest.Mode.CHECK, "");
         CompletableFuture<ReplaceResponse> response = new CompletableFuture<>();
 
-        try (PeerClient client = new PeerClient(network)) {
+        try (PeerClient client = PeerClients.plain(loops)) {
             new PeerRepairs(client, Files.writeString(directory.resolve("password"), "secret"), Runnable::run)
                     .ask("http://127.0.0.1:" + address.getPort(), request, response::complete);
             assertThat(response.get().kind()).isEqualTo(heard);
