@@ -487,7 +487,7 @@ final class Simulation {
         scheduler.runUntil(scheduler.now() + HEAL_NANOS);
         settleMembership();
         // So far, clients may have reached only members that were removed without knowing it.
-        for (int i = 0; i < ANSWER_SECONDS_MAX && answered() == 0; i++) {
+        for (int i = 0; i < ANSWER_SECONDS_MAX && !hasAnswered(); i++) {
             scheduler.runUntil(scheduler.now() + SECOND);
         }
         quiet = true;
@@ -540,7 +540,7 @@ final class Simulation {
         if (disagreement != null) {
             return disagreement;
         }
-        if (answered() == 0) {
+        if (!hasAnswered()) {
             return "liveness: no request was completed";
         }
         return Stream.concat(
@@ -711,11 +711,16 @@ final class Simulation {
     }
 
     /**
-     * The number of completed requests. A write that a prefix quota refuses has been committed and applied, but has no
-     * answer in the history. A quota may refuse every write of a run.
+     * Whether a request has been completed. A prefix quota or a NOSPACE alarm may refuse every write of a run, and such
+     * a write has no answer in the history. {@link Progress} still requires a write and a read of that cluster.
      */
-    private long answered() {
-        return history.stream().filter(operation -> !operation.isUnknown()).count() + quotaRefusals();
+    private boolean hasAnswered() {
+        return history.stream().anyMatch(operation -> !operation.isUnknown())
+                || quotaRefusals() > 0
+                || members.values().stream()
+                        .map(SimMember::process)
+                        .anyMatch(process ->
+                                process != null && !process.services.noSpace().isEmpty());
     }
 
     private int quotaRefusals() {

@@ -76,6 +76,12 @@ class SimulationTest {
         assertThat(outcomes).allMatch(outcome -> outcome.told() > 0);
     }
 
+    /** In this run, clients only write, and the only member is down whenever the alarm could be cleared. */
+    @Test
+    void shouldComeToRestIfAnAlarmRefusesEveryWrite() {
+        assertThat(run(100292378984155L).committed()).isPositive();
+    }
+
     @Test
     @Tag("long")
     @Tag("simulation")
