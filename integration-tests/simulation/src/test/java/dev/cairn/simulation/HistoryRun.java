@@ -198,7 +198,7 @@ final class HistoryRun {
         write(3 + random.nextInt(40));
         // After the short time, the stores may still lack these writes.
         runFor(random.nextBoolean() ? SECOND / 10 : 3 * SECOND);
-        machines.forEach(SimMember::retire);
+        stopAll();
         for (int i = 0; i < majority.size(); i++) {
             majority.get(i).volume().mount(copies.get(i));
             majority.get(i).reinstate();
@@ -216,7 +216,7 @@ final class HistoryRun {
             copies.add(machine.volume().copy());
         }
         write(5);
-        machines.forEach(SimMember::retire);
+        stopAll();
         for (int i = 0; i < machines.size(); i++) {
             SimMember machine = machines.get(i);
             machine.volume().mount(copies.get(i));
@@ -236,7 +236,7 @@ final class HistoryRun {
         SimStorage earlier = backup();
         SimStorage later = backup();
         List<SimMember> majority = machines.subList(1, machines.size());
-        machines.forEach(SimMember::retire);
+        stopAll();
         machines.get(0).volume().restore(later);
         majority.forEach(machine -> machine.volume().restore(earlier));
         majority.forEach(SimMember::reinstate);
@@ -247,7 +247,7 @@ final class HistoryRun {
 
     private long restoreEachFromItsOwnSnapshot() {
         List<SimStorage> backups = machines.stream().map(machine -> backup()).toList();
-        machines.forEach(SimMember::retire);
+        stopAll();
         for (int i = 0; i < machines.size(); i++) {
             machines.get(i).volume().restore(backups.get(i));
             machines.get(i).reinstate();
@@ -260,6 +260,15 @@ final class HistoryRun {
                     .allMatch(PeerState::forked);
         }
         return 0;
+    }
+
+    /**
+     * Stops all members before their volumes are replaced, and waits for the reports on their way. Such a report would
+     * show a member that it has lost its log, and it would be right to stop.
+     */
+    private void stopAll() {
+        machines.forEach(SimMember::retire);
+        runFor(SimReports.LATE_NANOS_MAX);
     }
 
     /** A copy of a store, with one more write than the copy before. */

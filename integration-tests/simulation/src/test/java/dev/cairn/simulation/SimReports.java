@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimReports {
     private static final long LATENCY_NANOS_MAX = 2_000_000;
-    private static final long LATE_NANOS_MAX = 3_000_000_000L;
+    static final long LATE_NANOS_MAX = 3_000_000_000L;
 
     /** A link without a report for this long has lost its connection, and a new one begins with a report. */
     private static final long RECONNECT_NANOS = 1_500_000_000L;
