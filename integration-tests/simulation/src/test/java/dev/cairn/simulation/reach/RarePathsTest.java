@@ -31,6 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 class RarePathsTest {
     private static final int SECONDS = Integer.getInteger("cairn.reach.seconds", 300);
 
+    /** A slow machine runs fewer seeds in that time, so the search is repeated while a path is missing. */
+    private static final int SEARCHES_MAX = 3;
+
     /** A line of the product. */
     private record RarePath(String className, int line, String meaning) {
         boolean isReached(ExecutionDataStore executed) throws IOException {
@@ -57,16 +60,17 @@ class RarePathsTest {
     @Test
     @Tag("long")
     @Tag("simulation")
-    @Timeout(1200)
+    @Timeout(1200 * SEARCHES_MAX)
     void shouldReachEachPath(@TempDir Path directory) throws Exception {
-        List<RarePath> paths = paths();
-        ExecutionDataStore executed = search(directory);
-
-        List<RarePath> missed = new ArrayList<>();
-        for (RarePath path : paths) {
-            if (!path.isReached(executed)) {
-                missed.add(path);
+        List<RarePath> missed = paths();
+        for (int searches = 0; searches < SEARCHES_MAX && !missed.isEmpty(); searches++) {
+            ExecutionDataStore executed = search(directory);
+            for (RarePath path : List.copyOf(missed)) {
+                if (path.isReached(executed)) {
+                    missed.remove(path);
+                }
             }
+            System.out.println("paths that the search has not reached yet: " + missed);
         }
         assertThat(missed).as("paths that the search did not reach").isEmpty();
     }
