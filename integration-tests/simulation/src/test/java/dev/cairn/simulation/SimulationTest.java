@@ -82,6 +82,12 @@ class SimulationTest {
         assertThat(run(100292378984155L).committed()).isPositive();
     }
 
+    /** In this run, the last voter leads and commits before an append of the removed leader arrives. */
+    @Test
+    void shouldNotStopTheLastVoterForALateAppend() {
+        assertThat(run(8753790360880027017L).changes()).isPositive();
+    }
+
     @Test
     @Tag("long")
     @Tag("simulation")

@@ -340,6 +340,7 @@ public final class MemberCore {
 
     private void onRole(RaftRole role, long leader, long term) {
         if (role == RaftRole.LEADER) {
+            replication.history().leads(term);
             housekeeping.elected();
             leases.role().lead(term);
         } else {

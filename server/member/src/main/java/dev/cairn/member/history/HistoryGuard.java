@@ -317,6 +317,11 @@ public final class HistoryGuard {
         withholdsVotes = withholds;
     }
 
+    /** This member leads the term. A sole voter commits entries without any message that shows it. Raft loop only. */
+    public void leads(long term) {
+        leaderTerm = Math.max(leaderTerm, term);
+    }
+
     /** What Raft may see of a received message; null if nothing. Raft loop only. */
     public @Nullable Message incoming(Message message) {
         if (message.type() == MessageType.APP && message.term() >= leaderTerm) {

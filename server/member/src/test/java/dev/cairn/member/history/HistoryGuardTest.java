@@ -322,6 +322,16 @@ class HistoryGuardTest {
         assertThat(one.guard.mustStop()).isFalse();
     }
 
+    @Test
+    void shouldIgnoreOnlyEarlierLeadersAfterLeadingAlone() {
+        one.guard.leads(4);
+        one.apply(4, "a");
+        one.guard.incoming(append(3, entry(2, 3, "b")));
+        assertThat(one.guard.mustStop()).isFalse();
+        one.guard.incoming(append(4, entry(2, 3, "b")));
+        assertThat(one.guard.mustStop()).isTrue();
+    }
+
     private static Message append(long term, Entry second) {
         return Message.builder(MessageType.APP)
                 .from(2)
