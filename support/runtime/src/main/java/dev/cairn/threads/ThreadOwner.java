@@ -91,9 +91,13 @@ public final class ThreadOwner {
     }
 
     private void run(Runnable task) {
-        KernelThread self = KernelThread.current();
-        if (self != null) {
-            running.put(Thread.currentThread(), self);
+        try {
+            KernelThread self = KernelThread.current();
+            if (self != null) {
+                running.put(Thread.currentThread(), self);
+            }
+        } catch (OutOfMemoryError e) {
+            // The task must still run: nobody else has it, and it may be the news that a lock is lost.
         }
         try {
             task.run();
