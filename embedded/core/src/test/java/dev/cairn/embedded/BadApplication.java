@@ -7,6 +7,7 @@ import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
+import dev.cairn.testing.FullHeap;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +24,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Takes locks on each of its nodes, and misbehaves in an order that the seed chooses. Locks must never overlap, each
@@ -52,8 +52,8 @@ final class BadApplication {
     private final List<Instance> instances = new ArrayList<>();
     private final Semaphore blocked = new Semaphore(0);
     private final AtomicReference<Lock> holder = new AtomicReference<>();
+    private final FullHeap heap = new FullHeap();
     private volatile boolean overlapped;
-    private volatile Object @Nullable [] ballast;
     private int steps;
 
     private BadApplication(Path directory, long seed) {
@@ -208,17 +208,9 @@ final class BadApplication {
     private void fillHeap() {
         long nanos = random.nextInt(300_000_000);
         dawdle();
-        for (int size = 1 << 20; size > 0; size /= 16) {
-            try {
-                while (true) {
-                    ballast = new Object[] {ballast, new byte[size]};
-                }
-            } catch (OutOfMemoryError e) {
-                // Goes on with smaller pieces.
-            }
-        }
+        heap.fill();
         LockSupport.parkNanos(nanos);
-        ballast = null;
+        heap.release();
     }
 
     private void use(Lock lock) {

@@ -52,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChecksummedBackend extends ForwardingBackend {
     static final int CHECKSUM_BYTES = Integer.BYTES;
+    private static final byte[] NO_KEY = {};
     private static final ByteBuffer NO_RECORD = ByteBuffer.allocate(0);
 
     private final StoreFailure failure;
@@ -89,12 +90,13 @@ public final class ChecksummedBackend extends ForwardingBackend {
 
     @Override
     public ReadTxn read() {
-        return new ChecksummedRead<>(backend.read());
+        // Nothing may be allocated after the transaction has begun, because an error would leave it open.
+        return new ChecksummedRead<>(new CRC32C(), backend.read());
     }
 
     @Override
     public WriteTxn write() {
-        return new ChecksummedWrite(backend.write());
+        return new ChecksummedWrite(new CRC32C(), backend.write());
     }
 
     /**
@@ -130,9 +132,10 @@ public final class ChecksummedBackend extends ForwardingBackend {
 
     private class ChecksummedRead<T extends ReadTxn> implements ReadTxn {
         final T txn;
-        final CRC32C crc = new CRC32C();
+        final CRC32C crc;
 
-        ChecksummedRead(T txn) {
+        ChecksummedRead(CRC32C crc, T txn) {
+            this.crc = crc;
             this.txn = txn;
         }
 
@@ -203,11 +206,11 @@ public final class ChecksummedBackend extends ForwardingBackend {
      */
     private final class ChecksummedWrite extends ChecksummedRead<WriteTxn> implements WriteTxn {
         private @Nullable TableRef reservedTable;
-        private byte[] reservedKey = new byte[0];
-        private ByteBuffer reserved = ByteBuffer.allocate(0);
+        private byte[] reservedKey = NO_KEY;
+        private ByteBuffer reserved = NO_RECORD;
 
-        ChecksummedWrite(WriteTxn txn) {
-            super(txn);
+        ChecksummedWrite(CRC32C crc, WriteTxn txn) {
+            super(crc, txn);
         }
 
         private ByteBuffer reserved(TableRef table, byte[] key, ByteBuffer room) {

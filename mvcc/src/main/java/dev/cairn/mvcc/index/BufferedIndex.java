@@ -272,17 +272,22 @@ public final class BufferedIndex extends ForwardingBackend {
             before.readers().incrementAndGet();
             State seen = null;
             ReadTxn txn = null;
+            CountedRead read = null;
             try {
                 txn = backend.read();
                 seen = seenBy(txn, before);
                 if (seen != null) {
-                    return new CountedRead(txn, seen);
+                    read = new CountedRead(txn, seen);
+                    return read;
                 }
             } finally {
                 if (seen != before) {
                     before.readers().decrementAndGet();
                 }
-                if (seen == null && txn != null) {
+                if (read == null && seen != null) {
+                    seen.readers().decrementAndGet();
+                }
+                if (read == null && txn != null) {
                     txn.close();
                 }
             }
@@ -316,7 +321,7 @@ public final class BufferedIndex extends ForwardingBackend {
         WriteTxn txn = backend.write();
         try {
             return new Write(txn);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             txn.close();
             throw e;
         }
@@ -376,10 +381,13 @@ public final class BufferedIndex extends ForwardingBackend {
 
         @Override
         public void close() {
-            super.close();
-            if (!over) {
-                over = true;
-                state.readers().decrementAndGet();
+            try {
+                super.close();
+            } finally {
+                if (!over) {
+                    over = true;
+                    state.readers().decrementAndGet();
+                }
             }
         }
     }
@@ -568,12 +576,13 @@ public final class BufferedIndex extends ForwardingBackend {
 
         @Override
         public void close() {
-            if (!over) {
-                over = true;
-                committed.current().idx.rollBack();
-                committed.current().hist.rollBack();
+            try (txn) {
+                if (!over) {
+                    over = true;
+                    committed.current().idx.rollBack();
+                    committed.current().hist.rollBack();
+                }
             }
-            txn.close();
         }
     }
 }

@@ -194,7 +194,12 @@ public final class LmdbBackend implements Backend {
     @Override
     public ReadTxn read() {
         LmdbEnvironment entered = enter();
-        readers.acquireUninterruptibly();
+        try {
+            readers.acquireUninterruptibly();
+        } catch (OutOfMemoryError e) {
+            entered.leave();
+            throw e;
+        }
         try {
             return new LmdbReadTxn(this, entered);
         } catch (RuntimeException | Error e) {

@@ -24,8 +24,8 @@ final class LmdbReadTxn implements ReadTxn {
     LmdbReadTxn(LmdbBackend backend, LmdbEnvironment environment) {
         this.backend = backend;
         this.environment = environment;
-        this.reader = environment.takeReader();
         this.tracker = environment.pages().tracker();
+        this.reader = environment.takeReader();
     }
 
     @Override

@@ -111,8 +111,11 @@ final class LmdbWriteTxn implements WriteTxn {
     @Override
     public void close() {
         if (!closed) {
-            closeCursors();
-            end(false);
+            try {
+                closeCursors();
+            } finally {
+                end(false);
+            }
         }
     }
 
