@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import dev.cairn.testing.Seed;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -59,7 +60,7 @@ public final class Search {
         PlantedBugs planted = named(PlantedBugs.values(), choice);
         Simulation.Scenario only = planted == null ? named(Simulation.Scenario.values(), choice) : planted.scenario();
         boolean goesOn = planted == null && !choice.isEmpty();
-        SplittableRandom fresh = new SplittableRandom();
+        SplittableRandom fresh = new SplittableRandom(Seed.choose());
         long start = cpuNanos();
         int runs = 0;
         int failures = 0;

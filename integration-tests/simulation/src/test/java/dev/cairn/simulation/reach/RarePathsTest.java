@@ -3,6 +3,7 @@ package dev.cairn.simulation.reach;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.simulation.Search;
+import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.jacoco.agent.rt.RT;
 import org.jacoco.core.analysis.Analyzer;
@@ -63,8 +65,9 @@ class RarePathsTest {
     @Timeout(1200 * SEARCHES_MAX)
     void shouldReachEachPath(@TempDir Path directory) throws Exception {
         List<RarePath> missed = paths();
+        Random seeds = new Random(Seed.choose());
         for (int searches = 0; searches < SEARCHES_MAX && !missed.isEmpty(); searches++) {
-            ExecutionDataStore executed = search(directory);
+            ExecutionDataStore executed = search(directory, seeds.nextLong());
             for (RarePath path : List.copyOf(missed)) {
                 if (path.isReached(executed)) {
                     missed.remove(path);
@@ -92,7 +95,7 @@ class RarePathsTest {
         return paths;
     }
 
-    private static ExecutionDataStore search(Path directory) throws Exception {
+    private static ExecutionDataStore search(Path directory, long seed) throws Exception {
         Path agent = Path.of(
                 RT.class.getProtectionDomain().getCodeSource().getLocation().toURI());
         Path executed = directory.resolve("search.exec");
@@ -101,6 +104,7 @@ class RarePathsTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-javaagent:" + agent + "=destfile=" + executed
                                 + ",includes=dev.cairn.*,excludes=dev.cairn.proto.*",
+                        Seed.replay(seed),
                         "-cp",
                         System.getProperty("java.class.path"),
                         Search.class.getName(),
