@@ -91,7 +91,8 @@ class ConsoleViewsTest extends ProxiedConsole {
                 .press(Browser.UP + Browser.RIGHT)
                 .sees("Open folder: /arrows/a/");
         browser.seesPattern("x\\s+5 B").press(Browser.RIGHT + Browser.ENTER).sees("found");
-        browser.press(Browser.LEFT + Browser.LEFT).seesNo("5 B\nb").press(Browser.DOWN);
+        // Until the folder is drawn closed, its key is between it and b.
+        browser.press(Browser.LEFT + Browser.LEFT).seesPattern("1 key\\W+b\\b").press(Browser.DOWN);
         assertThat(browser.focused()).startsWith("b");
         browser.press(Browser.TAB + Browser.ENTER).click("Delete").sees("Deleted 1 key");
         assertThat(site.values("/arrows/")).containsExactly("found");
