@@ -82,7 +82,7 @@ conflict() {
     [ -z "${CAIRN_PREPARE:-}" ] || return 0
     for option in $user_options; do
         case $java_version$option in
-            ??-XX:+UseZGC | ??-XX:-UseCompressedOops | 25-XX:-UseCompactObjectHeaders | 25-XX:StartFlightRecording* | \
+            ??-XX:+UseZGC | ??-XX:-UseCompressedOops | 25-XX:+UseCompactObjectHeaders | 25-XX:StartFlightRecording* | \
                 25-agentlib:jdwp* | 25--add-* | 25--limit-modules*)
                 echo "${option%%=*}"
                 return

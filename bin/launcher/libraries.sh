@@ -37,5 +37,4 @@ require_options() {
     required="$required -Djdk.reflect.useNativeAccessorOnly=true"
     [ "$java_version" -lt 24 ] ||
         required="$required --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
-    [ "$java_version" -lt 25 ] || required="$required -XX:+UseCompactObjectHeaders"
 }
