@@ -71,7 +71,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
 
@@ -113,11 +113,10 @@
     <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-    <!-- What the JVM of a test needs; lmdbjava adds to it on newer JDKs (profile below). -->
     <test.jvm.memory>-Xmx1g</test.jvm.memory>
     <!-- Most tests end before optimized code pays for its compilation. .ci/long sets this to the empty string. -->
     <test.jvm.short>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC</test.jvm.short>
-    <test.jvm.jdk>-Xshare:auto</test.jvm.jdk>
+    <test.jvm.jdk>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.jdk>
     <test.jvm.opens>--add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED</test.jvm.opens>
     <!-- Random tests derive their seeds from this text, so that every run has the same cases. -->
     <cairn.seeds>cairn</cairn.seeds>
@@ -556,7 +555,8 @@
                   <message>Use the wrapper: ./mvnw</message>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
+                  <message>Cairn needs JDK 25 or later; set JAVA_HOME to one.</message>
                 </requireJavaVersion>
               </rules>
             </configuration>
@@ -603,9 +603,8 @@
     </profile>
     <profile>
       <!--
-        The static checks: format, warnings, bug patterns and nullness. They need JDK 21, and the exports in
-        .mvn/jvm.config. A build without them does not download their tools, and does not fail for the new warnings of a
-        later JDK.
+        The static checks: format, warnings, bug patterns and nullness. They need the exports in .mvn/jvm.config. A build
+        without them does not download their tools, and does not fail for the new warnings of a later JDK.
       -->
       <id>checks</id>
       <build>
@@ -694,15 +693,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <profile>
-      <id>jdk24</id>
-      <activation>
-        <jdk>[24,)</jdk>
-      </activation>
-      <properties>
-        <test.jvm.jdk>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.jdk>
-      </properties>
     </profile>
   </profiles>
 </project>
