@@ -3,6 +3,7 @@ package dev.cairn.bench.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.bench.process.CollectorLog.Pause;
+import dev.cairn.testing.ChildJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,14 +32,9 @@ class CollectorLogTest {
     @ValueSource(strings = {"Serial", "Parallel", "G1", "Z"})
     void shouldFindThePausesOfEachCollector(String collector, @TempDir Path directory) throws Exception {
         CollectorLog log = new CollectorLog(directory);
-        ProcessBuilder java = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+Use" + collector + "GC",
-                "-Xmx64m",
-                "-Xlog:disable",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Collecting.class.getName(),
+        ProcessBuilder java = ChildJvm.of(
+                List.of("-XX:+Use" + collector + "GC", "-Xmx64m", "-Xlog:disable"),
+                Collecting.class,
                 directory.toString());
         log.enableIn(java.environment());
         long began = System.currentTimeMillis();

@@ -3,6 +3,7 @@ package dev.cairn.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.testing.ChildJvm;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -27,13 +28,8 @@ class MovedMembersTest {
     @Test
     void shouldBypassTheCacheOfTheApplication(@TempDir Path directory) throws Exception {
         Path log = directory.resolve("log");
-        Process application = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-Djdk.net.hosts.file=" + directory.resolve("hosts"),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Application.class.getName())
+        Process application = ChildJvm.of(
+                        List.of("-Djdk.net.hosts.file=" + directory.resolve("hosts")), Application.class)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();

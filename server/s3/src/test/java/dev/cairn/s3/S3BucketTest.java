@@ -11,6 +11,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import dev.cairn.backup.remote.Bucket;
 import dev.cairn.config.BucketUrl;
+import dev.cairn.testing.ChildJvm;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
 import java.io.InputStream;
@@ -159,14 +160,9 @@ class S3BucketTest {
             Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.2 s3.test\n127.0.0.1 s3.test\n");
             String secureHost = "s3.test:" + server.getAddress().getPort();
             String plainHost = "s3.test:" + plain.getAddress().getPort();
-            Process process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-XX:TieredStopAtLevel=1",
-                            "-Djdk.net.hosts.file=" + hosts,
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Uploader.class.getName(),
+            Process process = ChildJvm.of(
+                            List.of("-Djdk.net.hosts.file=" + hosts),
+                            Uploader.class,
                             "https://" + secureHost + "&ca-file=" + directory.resolve("ca.pem"),
                             "http://" + plainHost)
                     .redirectErrorStream(true)
@@ -224,12 +220,9 @@ class S3BucketTest {
                 answer(exchange, 204, "");
             }
         });
-        ProcessBuilder builder = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Retrier.class.getName(),
+        ProcessBuilder builder = ChildJvm.of(
+                List.of(),
+                Retrier.class,
                 "https://127.0.0.1:" + server.getAddress().getPort() + "&ca-file=" + directory.resolve("ca.pem"));
         builder.environment().keySet().removeIf(name -> name.startsWith("AWS_"));
         builder.environment()

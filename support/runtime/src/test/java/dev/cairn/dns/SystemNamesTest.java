@@ -3,6 +3,7 @@ package dev.cairn.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.testing.ChildJvm;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.dns.NameServer;
 import dev.cairn.testing.dns.NameServer.Conduct;
@@ -133,12 +134,9 @@ class SystemNamesTest {
 
     @Test
     void shouldFollowAHostThatMoves(@TempDir Path directory) throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Djdk.net.hosts.file=" + directory.resolve("hosts"),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        MovingHost.class.getName(),
+        Process process = ChildJvm.of(
+                        List.of("-Djdk.net.hosts.file=" + directory.resolve("hosts")),
+                        MovingHost.class,
                         String.valueOf(server.port()))
                 .redirectErrorStream(true)
                 .start();

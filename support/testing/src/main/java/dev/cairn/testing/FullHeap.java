@@ -1,10 +1,7 @@
 package dev.cairn.testing;
 
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -15,15 +12,9 @@ public final class FullHeap {
 
     /** Runs the class with a small heap for at most a minute, and returns its output, which must be short. */
     public static String outputOf(Class<?> main, String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(argument -> argument.startsWith("--"))
-                .forEach(command::add);
-        command.addAll(List.of("-Xmx24m", "-XX:+UseSerialGC", "-cp", System.getProperty("java.class.path")));
-        command.add(main.getName());
-        command.addAll(List.of(arguments));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        Process process = ChildJvm.of(List.of("-Xmx24m", "-XX:+UseSerialGC"), main, arguments)
+                .redirectErrorStream(true)
+                .start();
         try {
             process.waitFor(1, TimeUnit.MINUTES);
         } finally {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.ServerSocket;
-import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -48,11 +48,7 @@ class PortsTest {
     @Test
     void shouldGiveAnotherJvmOtherPorts() throws IOException, InterruptedException {
         int ours = Ports.next();
-        Process other = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Other.class.getName())
+        Process other = ChildJvm.of(List.of(), Other.class)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         int theirs;

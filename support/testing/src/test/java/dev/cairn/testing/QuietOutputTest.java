@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -17,14 +18,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 class QuietOutputTest {
     @Test
     void shouldShowOnlyTheOutputOfAFailedTest(@TempDir Path directory) throws Exception {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-Dcairn.output=failures",
-                        "-Dsample=true",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Sample.class.getName())
+        Process process = ChildJvm.of(List.of("-Dcairn.output=failures", "-Dsample=true"), Sample.class)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .start();
