@@ -388,7 +388,6 @@ final class LocalCluster {
                 closeFrom(0);
             }
         }
-        SharedThreads.forgetRecords();
         Loggers.flush(Loggers.CLOSE_LIMIT);
     }
 

@@ -253,7 +253,6 @@ final class NodeSupervisor {
             connection.close(Duration.ZERO);
         }
         connection.awaitThreads();
-        SharedThreads.forgetRecords();
         Loggers.flush(Loggers.CLOSE_LIMIT);
     }
 }

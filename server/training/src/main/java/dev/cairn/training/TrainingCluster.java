@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The part of {@link TrainingRun} that is like production: three members with mutual TLS get Kubernetes' load, and one
- * of them restarts and catches up. From JDK 25 on, the class cache records which methods were compiled meanwhile. Used
- * by one thread.
+ * of them restarts and catches up. The class cache records which methods were compiled meanwhile. Used by one
+ * thread.
  */
 final class TrainingCluster {
     /** For each of three clients. Enough that the methods on the path of an update are compiled. */

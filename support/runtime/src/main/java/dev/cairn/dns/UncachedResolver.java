@@ -7,6 +7,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.net.spi.InetAddressResolver;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,37 +75,15 @@ final class UncachedResolver {
     private static @Nullable Methods find() {
         try {
             MethodHandles.Lookup lookup = JdkInternals.lookup();
-            return Runtime.version().feature() == 17 ? ofNameService(lookup) : ofResolver(lookup);
-        } catch (ReflectiveOperationException | SecurityException e) {
+            MethodHandle resolver =
+                    lookup.findStatic(InetAddress.class, "resolver", methodType(InetAddressResolver.class));
+            MethodHandle byName = lookup.findStatic(
+                    InetAddress.class, "getAddressesFromNameService", methodType(InetAddress[].class, String.class));
+            MethodHandle byAddress = lookup.findVirtual(
+                    InetAddressResolver.class, "lookupByAddress", methodType(String.class, byte[].class));
+            return new Methods(byName, MethodHandles.collectArguments(byAddress, 0, resolver), resolver);
+        } catch (ReflectiveOperationException e) {
             return null;
         }
-    }
-
-    private static Methods ofNameService(MethodHandles.Lookup lookup) throws ReflectiveOperationException {
-        Class<?> service = Class.forName("java.net.InetAddress$NameService");
-        return new Methods(
-                MethodHandles.collectArguments(
-                        lookup.findVirtual(service, "lookupAllHostAddr", methodType(InetAddress[].class, String.class)),
-                        0,
-                        lookup.findStaticGetter(InetAddress.class, "nameService", service)),
-                MethodHandles.collectArguments(
-                        lookup.findVirtual(service, "getHostByAddr", methodType(String.class, byte[].class)),
-                        0,
-                        lookup.findStaticGetter(InetAddress.class, "nameService", service)),
-                lookup.findStaticGetter(InetAddress.class, "nameService", service));
-    }
-
-    private static Methods ofResolver(MethodHandles.Lookup lookup) throws ReflectiveOperationException {
-        Class<?> resolver = Class.forName("java.net.spi.InetAddressResolver");
-        return new Methods(
-                lookup.findStatic(
-                        InetAddress.class,
-                        "getAddressesFromNameService",
-                        methodType(InetAddress[].class, String.class)),
-                MethodHandles.collectArguments(
-                        lookup.findVirtual(resolver, "lookupByAddress", methodType(String.class, byte[].class)),
-                        0,
-                        lookup.findStatic(InetAddress.class, "resolver", methodType(resolver))),
-                lookup.findStatic(InetAddress.class, "resolver", methodType(resolver)));
     }
 }

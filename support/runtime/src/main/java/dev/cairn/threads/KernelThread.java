@@ -31,7 +31,7 @@ final class KernelThread {
         try {
             return new KernelThread(PROC.resolve(Files.readSymbolicLink(PROC.resolve("thread-self")))
                     .resolve("stat"));
-        } catch (IOException | UnsupportedOperationException | SecurityException e) {
+        } catch (IOException | UnsupportedOperationException e) {
             return null;
         }
     }

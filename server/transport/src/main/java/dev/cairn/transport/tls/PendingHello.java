@@ -54,7 +54,7 @@ final class PendingHello {
                     lookup.findVarHandle(engine, "conContext", transport),
                     lookup.findVarHandle(transport, "handshakeContext", handshake),
                     lookup.findVarHandle(handshake, "delegatedActions", Queue.class));
-        } catch (ReflectiveOperationException | SecurityException e) {
+        } catch (ReflectiveOperationException e) {
             LOG.atWarn()
                     .setMessage("this Java runtime refuses TLS clients that send host names such as etcd_1, unless it"
                             + " is started with -Djdk.tls.server.disableExtensions=server_name")
