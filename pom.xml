@@ -79,8 +79,10 @@
     <protobuf.version>4.37.1</protobuf.version>
     <!-- The flavour that gRPC uses. -->
     <guava.version>33.8.0-android</guava.version>
-    <lmdbjava.version>0.9.3</lmdbjava.version>
-    <jnr-ffi.version>2.2.18</jnr-ffi.version>
+    <lmdbjava.version>0.10.0</lmdbjava.version>
+    <!-- LMDB 1.0 has another file format, and cannot open existing stores. -->
+    <lmdb.version>0.9.38-2</lmdb.version>
+    <jnr-ffi.version>2.3.7</jnr-ffi.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <!-- Its jars contain no licences. Update those in deploy/src/legal with it. -->
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
@@ -358,6 +360,11 @@
         <groupId>org.lmdbjava</groupId>
         <artifactId>lmdbjava</artifactId>
         <version>${lmdbjava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.lmdbjava</groupId>
+        <artifactId>native</artifactId>
+        <version>${lmdb.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.guava</groupId>

@@ -36,6 +36,7 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.testing.Volume;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,8 +51,6 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -297,10 +296,10 @@ class DamagedStoreTest {
         return places;
     }
 
-    /** From Java 25 on, the JVM throws an error for such a read; older versions end the process. */
-    @Test
-    @EnabledForJreRange(min = JRE.JAVA_25)
-    void shouldRefuseARecordThatExtendsBeyondTheFile() throws Exception {
+    /** The second length also exceeds the capacity of any buffer. */
+    @ParameterizedTest
+    @ValueSource(ints = {1 << 22, 1 << 31})
+    void shouldRefuseARecordThatExtendsBeyondTheFile(int addedBytes) throws Exception {
         StoreOptions options = StoreOptions.of(tables -> LmdbBackend.open(directory, 1 << 24, tables));
         try (MvccStore store = MvccStore.open(options)) {
             store.put(PutRequest.newBuilder().setKey(key(1)).build());
@@ -308,11 +307,12 @@ class DamagedStoreTest {
         }
         Path data = directory.resolve("data.mdb");
         byte[] file = Files.readAllBytes(data);
+        ByteBuffer lengths = ByteBuffer.wrap(file).order(ByteOrder.LITTLE_ENDIAN);
         for (int place : places(file, "the/key/")) {
             // Before a key, LMDB stores eight bytes, each number in little-endian order: four with the length of the
             // value, two with flags, two with the length of the key.
             if (file[place - 1] == 0) {
-                file[place - 8 + 2] ^= 0x40;
+                lengths.putInt(place - 8, lengths.getInt(place - 8) + addedBytes);
             }
         }
         Files.write(data, file);

@@ -54,8 +54,7 @@ class FullHeapReadsTest {
         try {
             store.range(get);
             return true;
-        } catch (OutOfMemoryError | NullPointerException e) {
-            // JNR drops the error while it converts a result, and lmdbjava then finds no pointer.
+        } catch (OutOfMemoryError e) {
             return false;
         }
     }

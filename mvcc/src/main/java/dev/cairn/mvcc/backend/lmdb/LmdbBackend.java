@@ -112,13 +112,13 @@ public final class LmdbBackend implements Backend {
      * Loads the native library. This takes longer than opening an environment, so it can be done on another thread
      * during startup.
      *
-     * @throws BackendException when it cannot be loaded
+     * @throws BackendException when it cannot be loaded, or is not LMDB 0.9
      */
     public static void loadLibrary() {
         try {
-            Buffers.proxy();
-            Meta.version();
+            Meta.Version version = Meta.version();
             UnpackedLibrary.delete();
+            checkVersion(version.major, version.minor);
             ReaderTable.load();
         } catch (LinkageError e) {
             throw new BackendException(
@@ -128,6 +128,17 @@ public final class LmdbBackend implements Backend {
                             + " or the locations of both libraries with -Dlmdbjava.native.lib and"
                             + " -Djffi.boot.library.path",
                     e);
+        }
+    }
+
+    /** LMDB 1.0 has another file format. It would reject an intact store as invalid, which counts as damage. */
+    static void checkVersion(int major, int minor) {
+        if (major != 0 || minor != 9) {
+            throw new BackendException(
+                    "the store needs LMDB 0.9, but LMDB " + major + "." + minor
+                            + " is loaded, which has another file format. Use org.lmdbjava:native 0.9.x, and do not"
+                            + " point -Dlmdbjava.native.lib to another version",
+                    null);
         }
     }
 

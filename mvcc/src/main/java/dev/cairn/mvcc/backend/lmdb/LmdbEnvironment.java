@@ -46,6 +46,9 @@ final class LmdbEnvironment {
     private final UseCount users = new UseCount();
     private final ConcurrentLinkedDeque<LmdbReader> idle = new ConcurrentLinkedDeque<>();
 
+    /** Also those that an error has kept out of {@link #idle}. lmdbjava refuses to close while one of them exists. */
+    private final ConcurrentLinkedDeque<LmdbReader> readers = new ConcurrentLinkedDeque<>();
+
     /** The location of the data file when the environment was opened. */
     private final Path file;
 
@@ -74,7 +77,11 @@ final class LmdbEnvironment {
             lock.makeExclusive();
             List<Dbi<ByteBuffer>> dbis = new ArrayList<>();
             for (TableRef table : tables) {
-                dbis.add(env.openDbi(table.name().getBytes(UTF_8), DbiFlags.MDB_CREATE));
+                dbis.add(env.dbiBuilder()
+                        .name(table.name())
+                        .nativeComparator()
+                        .flags(DbiFlags.MDB_CREATE)
+                        .open());
             }
             opened = new LmdbEnvironment(directory.resolve(DATA_FILE), lock, env, List.copyOf(dbis));
             return opened;
@@ -122,11 +129,13 @@ final class LmdbEnvironment {
     }
 
     private static Env<ByteBuffer> openEnv(Path directory, long mapBytes, int tables, EnvFlags... flags) {
-        return Env.create(Buffers.proxy())
-                .setMapSize(mapBytes)
-                .setMaxDbs(tables)
-                .setMaxReaders(READER_SLOTS)
-                .open(directory.toFile(), FILE_MODE, flags);
+        return Env.builder(SegmentProxy.INSTANCE)
+                .mapSize(mapBytes)
+                .maxDbs(tables)
+                .maxReaders(READER_SLOTS)
+                .filePermissions(FILE_MODE)
+                .flags(flags)
+                .open(directory);
     }
 
     /** Returns false if the environment is closed or about to be. */
@@ -150,10 +159,21 @@ final class LmdbEnvironment {
     LmdbReader takeReader() {
         LmdbReader reader = idle.pollFirst();
         if (reader == null) {
-            return new LmdbReader(env.txnRead());
+            return newReader();
         }
         reader.renew();
         return reader;
+    }
+
+    private LmdbReader newReader() {
+        LmdbReader reader = new LmdbReader(env);
+        try {
+            readers.add(reader);
+            return reader;
+        } catch (OutOfMemoryError e) {
+            reader.dispose();
+            throw e;
+        }
     }
 
     void returnReader(LmdbReader reader) {
@@ -181,7 +201,7 @@ final class LmdbEnvironment {
 
     /** Fails if the environment contains unknown tables, because a copy of the known ones would lose them. */
     void checkTables(List<TableRef> known) throws IOException {
-        for (byte[] name : env.getDbiNames()) {
+        for (byte[] name : env.dbiNames()) {
             if (known.stream().noneMatch(table -> Arrays.equals(table.name().getBytes(UTF_8), name))) {
                 throw new IOException("the table " + new String(name, UTF_8) + " was created by a newer version");
             }
@@ -240,7 +260,7 @@ final class LmdbEnvironment {
     /** Waits for the last user, and closes the environment. Call it once. */
     void close() {
         users.closeAndAwait();
-        for (LmdbReader reader = idle.pollFirst(); reader != null; reader = idle.pollFirst()) {
+        for (LmdbReader reader = readers.poll(); reader != null; reader = readers.poll()) {
             reader.dispose();
         }
         env.close();

@@ -55,7 +55,7 @@ final class LmdbFailure {
     /** The system's error code; {@code __UNKNOWN_CONSTANT__} if the error does not come from the system. */
     private static Errno reason(LmdbException failure) {
         return failure instanceof LmdbNativeException told
-                ? Errno.valueOf(told.getResultCode())
+                ? Errno.valueOf(told.resultCode())
                 : Errno.__UNKNOWN_CONSTANT__;
     }
 

@@ -2,6 +2,7 @@ package dev.cairn.mvcc.backend.lmdb;
 
 import dev.cairn.mvcc.backend.Backend;
 import java.nio.ByteBuffer;
+import org.lmdbjava.Env;
 import org.lmdbjava.Txn;
 
 /**
@@ -9,11 +10,12 @@ import org.lmdbjava.Txn;
  * pool. Used by one {@link LmdbReadTxn} at a time.
  */
 final class LmdbReader {
-    final Txn<ByteBuffer> txn;
     final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(Backend.KEY_BYTES_MAX);
+    final Txn<ByteBuffer> txn;
 
-    LmdbReader(Txn<ByteBuffer> txn) {
-        this.txn = txn;
+    /** Begins the transaction last, so that a full heap cannot leave it open. */
+    LmdbReader(Env<ByteBuffer> env) {
+        this.txn = env.txnRead();
     }
 
     void renew() {

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.lmdbjava.Meta;
 
 class LmdbBackendTest extends BackendContractTest {
     @TempDir
@@ -29,6 +30,20 @@ class LmdbBackendTest extends BackendContractTest {
     @Override
     protected Backend open() {
         return LmdbBackend.open(directory.resolve("env"), 1L << 30, TABLES);
+    }
+
+    @Test
+    void shouldLoadTheLmdbThatWroteExistingStores() {
+        Meta.Version version = Meta.version();
+        assertThat(version.major + "." + version.minor).isEqualTo("0.9");
+    }
+
+    @Test
+    void shouldRefuseAnotherLmdbWithoutReportingDamage() {
+        assertThatThrownBy(() -> LmdbBackend.checkVersion(1, 0))
+                .hasMessageContaining("needs LMDB 0.9, but LMDB 1.0 is loaded")
+                .hasNoCause()
+                .matches(refusal -> !LmdbBackend.isDamage(refusal));
     }
 
     @Test

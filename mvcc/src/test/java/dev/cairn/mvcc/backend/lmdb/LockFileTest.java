@@ -9,13 +9,12 @@ import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.testing.ChildJvm;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -170,14 +169,9 @@ class LockFileTest {
     }
 
     private Process start(String mode) throws IOException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(option -> option.startsWith("--") || option.startsWith("-XX:"))
-                .forEach(command::add);
-        command.addAll(List.of(
-                "-cp", System.getProperty("java.class.path"), Other.class.getName(), mode, directory.toString()));
-        return new ProcessBuilder(command)
+        // The other process also shows that the store works in a JVM that denies the use of Unsafe.
+        List<String> options = List.of("-XX:+UseSerialGC", "--sun-misc-unsafe-memory-access=deny");
+        return ChildJvm.of(options, Other.class, mode, directory.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
     }
@@ -190,7 +184,7 @@ class LockFileTest {
             Path place = Path.of(arguments[1]);
             if (arguments[0].equals("plain")) {
                 try {
-                    Env.create(Buffers.proxy()).open(place.toFile()).close();
+                    Env.builder(SegmentProxy.INSTANCE).open(place).close();
                     System.out.println("open");
                 } catch (Env.FileInvalidException e) {
                     System.out.println("refused");
