@@ -263,8 +263,7 @@ public class EmbeddedEtcd implements AutoCloseable {
 
         /**
          * Keeps the data durably on disk, in one subdirectory for each member, and continues with what is there. This
-         * needs Linux or macOS, and the JVM flags {@code --add-opens=java.base/java.nio=ALL-UNNAMED} and
-         * {@code --add-opens=java.base/sun.nio.ch=ALL-UNNAMED}.
+         * needs Linux or macOS.
          */
         public Builder dataDirectory(Path directory) {
             dataDirectory = directory.toAbsolutePath();

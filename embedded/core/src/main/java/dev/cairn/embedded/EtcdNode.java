@@ -196,8 +196,7 @@ public final class EtcdNode implements AutoCloseable {
 
         /**
          * Sets the member's own directory, which {@code etcd} and {@code etcdutl} can use too. This needs Linux or
-         * macOS, and the JVM flags {@code --add-opens=java.base/java.nio=ALL-UNNAMED} and
-         * {@code --add-opens=java.base/sun.nio.ch=ALL-UNNAMED}.
+         * macOS.
          */
         public Builder dataDirectory(Path directory) {
             dataDirectory = directory.toAbsolutePath();

@@ -88,7 +88,6 @@ final class NodeSettings {
 
     /** Creates the data directory of a member of a new cluster. */
     static void restore(ServerConfig config, Path snapshot, Optional<Instant> date) throws InterruptedException {
-        SharedThreads.detach(config);
         Optional<Path> walDirectory = Optional.of(config.walDir()).filter(path -> !path.startsWith(config.memberDir()));
         // The token determines the member IDs, on which all members must agree.
         String token = config.initialClusterToken() + (date.isPresent() ? "/" + date.get() : "");

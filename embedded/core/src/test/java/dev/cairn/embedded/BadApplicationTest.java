@@ -2,9 +2,11 @@ package dev.cairn.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.testing.ChildJvm;
 import dev.cairn.testing.Seed;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,16 +29,9 @@ class BadApplicationTest {
     private static void run(Path parent, long seed, int nodes, int rounds) throws Exception {
         Path directory = Files.createTempDirectory(parent, "run");
         Path output = directory.resolve("output");
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx128m",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                        "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        BadApplication.class.getName(),
+        Process process = ChildJvm.of(
+                        List.of("-Xmx128m", "-XX:+UseSerialGC"),
+                        BadApplication.class,
                         directory.toString(),
                         Long.toString(seed),
                         Integer.toString(nodes),
