@@ -27,9 +27,7 @@ build_once() (
 
 build_distribution() {
     [ -x "$home/mvnw" ] || die "$home is neither a distribution nor a source checkout"
-    find_java javac ||
-        die "the first start builds the server, which needs JDK 17 or later, not only a JRE;" \
-            "install one (Debian: apt-get install default-jdk-headless), or set JAVA_HOME"
+    find_java javac
     { mkdir -p "$built" && [ -w "$built" ]; } 2>/dev/null ||
         die "the first start builds the server, but cannot write to $built; start it once as the owner of the checkout"
     say "building the server with $java_home, or waiting for another start that does; this takes about a minute"

@@ -19,8 +19,6 @@ cache_inputs() (
     # The JVM refuses the cache of another build of its version, and that of a runtime with other modules.
     JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$java_home/bin/java" -Xinternalversion 2>/dev/null
     wc -c 2>/dev/null <"$java_home/lib/modules"
-    # Older JVMs refuse a cache whose jars have moved.
-    [ "$java_version" -ge 25 ] || printf '%s\n' "$class_path"
     # The JVM compares only size and time, and all builds have the same time. The end of a jar has the checksums of its
     # entries.
     stat -L -c '%s %Y' "$dist"/lib/*.jar 2>/dev/null || stat -L -f '%z %m' "$dist"/lib/*.jar
@@ -81,9 +79,9 @@ why_unused() (
 conflict() {
     [ -z "${CAIRN_PREPARE:-}" ] || return 0
     for option in $user_options; do
-        case $java_version$option in
-            ??-XX:+UseZGC | ??-XX:-UseCompressedOops | 25-XX:+UseCompactObjectHeaders | 25-XX:StartFlightRecording* | \
-                25-agentlib:jdwp* | 25--add-* | 25--limit-modules*)
+        case $option in
+            -XX:+UseZGC | -XX:-UseCompressedOops | -XX:+UseCompactObjectHeaders | -XX:StartFlightRecording* | \
+                -agentlib:jdwp* | --add-* | --limit-modules*)
                 echo "${option%%=*}"
                 return
                 ;;
@@ -157,11 +155,6 @@ run_training() {
 }
 
 record_cache() {
-    if [ "$java_version" -lt 25 ]; then
-        run_training -XX:TieredStopAtLevel=1 -XX:ArchiveClassesAtExit="$work/cache" \
-            dev.cairn.training.TrainingRun "$work"
-        return
-    fi
     # In one step, the first JVM would start the second and stay in memory. Machine code is left out, because an image
     # runs on other processors than the one that built it.
     # The run collects no profiles, and compiles only what it calls often: see docs/internals/decisions/0035-warm-up.md.
@@ -257,7 +250,6 @@ choose_cache() {
         :
     elif find_cache; then
         cache_option=-XX:AOTCache=$archive
-        [ "$java_version" -ge 25 ] || cache_option=-XX:SharedArchiveFile=$archive
         # A cache that is not relocated stays in the page cache. Newer JDKs may not know the option.
         [ "$java_version" -gt 25 ] || tuning="$tuning -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
     elif [ "$task" = serve ] && [ -n "$cache" ] && [ "$((memory - heap))" -ge 590 ]; then

@@ -1,10 +1,12 @@
 # Part of bin/etcd: finds the JDK. "find_java" sets java_home, java_version, java_full and java_platform.
 # shellcheck shell=sh
 
+JAVA_MIN=25
+
 # Sets "found_major", "found_full" and "found_platform" from the release file of a JDK. Running "java -version" would
 # take longer than the start of the server.
 java_release() {
-    found_major=0 found_full='' found_machine='' found_system='' found_libc=''
+    found_full='' found_machine='' found_system='' found_libc=''
     [ -x "$1/bin/java" ] && [ -r "$1/release" ] || return 1
     while IFS= read -r line || [ -n "$line" ]; do
         case $line in
@@ -20,9 +22,7 @@ java_release() {
     done <"$1/release"
     found_platform=$found_machine$found_system$found_libc
     found_major=${found_full%%[!0-9]*}
-    [ -n "$found_major" ] || found_major=0
-    # Versions before 9 begin with "1.".
-    [ "$found_major" -ge 9 ]
+    [ -n "$found_major" ]
 }
 
 # Selects a JDK if it is newer than the selected one. The optional second argument names a tool that it must contain.
@@ -34,31 +34,29 @@ consider() {
     fi
 }
 
-# Selects the JDK. The optional argument names a tool that it must contain.
+# Selects the JDK, or ends the script. The optional argument names a tool that it must contain.
 find_java() {
     java_home='' java_version=0 java_full='' java_platform=''
+    needed="Cairn needs Java $JAVA_MIN or later${1:+ with bin/$1 to build itself}"
     if [ -n "${CAIRN_JAVA_HOME:-}" ]; then
         consider "$CAIRN_JAVA_HOME" "${1:-}"
-        [ "$java_version" -ge 17 ] || die "no Java 17 or later${1:+ with bin/$1} in CAIRN_JAVA_HOME=$CAIRN_JAVA_HOME"
-        return 0
+        [ "$java_version" -lt "$JAVA_MIN" ] || return 0
+        die "$needed, but CAIRN_JAVA_HOME=$CAIRN_JAVA_HOME has ${java_full:-none}"
     fi
     # The archive for Linux and the packages have their own runtime, with which their class cache was made.
-    consider "$home/runtime" "${1:-}"
-    [ "$java_version" -lt 17 ] || return 0
-    if [ -n "${JAVA_HOME:-}" ]; then
-        consider "$JAVA_HOME" "${1:-}"
-        [ "$java_version" -lt 17 ] || return 0
-    fi
+    for candidate in "$home/runtime" ${JAVA_HOME:+"$JAVA_HOME"}; do
+        consider "$candidate" "${1:-}"
+        [ "$java_version" -lt "$JAVA_MIN" ] || return 0
+    done
     for candidate in /usr/lib/jvm/* /opt/java/* /usr/java/* /opt/jdk* \
         "${HOME:-/nonexistent}"/.sdkman/candidates/java/* /Library/Java/JavaVirtualMachines/*/Contents/Home; do
-        [ -d "$candidate" ] || continue
         consider "$candidate" "${1:-}"
     done
-    path_java=$(command -v java 2>/dev/null) || path_java=''
-    if [ -n "$path_java" ] && [ "$java_version" -lt 17 ]; then
+    if [ "$java_version" -lt "$JAVA_MIN" ] && path_java=$(command -v java); then
         # The subshell keeps "main" as it is.
         path_java=$(resolve_links "$path_java" && printf %s "$resolved")
         consider "${path_java%/bin/java}" "${1:-}"
     fi
-    [ "$java_version" -ge 17 ]
+    [ "$java_version" -ge "$JAVA_MIN" ] ||
+        die "$needed, but found ${java_full:+only }${java_full:-none}; install it, or set JAVA_HOME to its directory"
 }

@@ -27,7 +27,7 @@ find_libraries() {
 
 # Sets "required" to the options of every start, including the training run.
 require_options() {
-    required='-XX:-UsePerfData -Dfile.encoding=UTF-8'
+    required='-XX:-UsePerfData --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
     required="$required --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED"
     # By default, Netty samples one buffer in a hundred for leak detection.
     required="$required -Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled"
@@ -35,6 +35,4 @@ require_options() {
     required="$required -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false"
     # Reflection is used only during the start, a few times per method, so generated accessors do not pay off.
     required="$required -Djdk.reflect.useNativeAccessorOnly=true"
-    [ "$java_version" -lt 24 ] ||
-        required="$required --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
 }

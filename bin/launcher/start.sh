@@ -14,7 +14,7 @@ ignore_signals
 check_directories
 dist=$home
 [ -d "$home/lib" ] && [ ! -f "$home/pom.xml" ] || . "$home/bin/launcher/checkout.sh"
-find_java || die "no Java 17 or later found in JAVA_HOME, PATH and the default locations; set CAIRN_JAVA_HOME"
+find_java
 find_libraries
 require_options
 prepare_if_asked

@@ -21,14 +21,10 @@ tune_collector() {
     # A full collection returns all unused memory, instead of a part each time.
     tuning="$tuning -XX:-ShrinkHeapInSteps -XX:MarkSweepDeadRatio=0"
     # By default, the growth of classes and of compiled code causes full collections.
-    tuning="$tuning -XX:MetaspaceSize=96m"
-    [ "$java_version" -lt 20 ] || tuning="$tuning -XX:SweeperThreshold=50"
+    tuning="$tuning -XX:MetaspaceSize=96m -XX:SweeperThreshold=50"
     # The C library keeps what the compilers and LMDB have freed, in up to eight arenas for each core.
     export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
-    [ "$java_version" -lt 22 ] || tuning="$tuning -XX:TrimNativeHeapInterval=5000"
-    # The ciphers and Zstandard pin arrays, which defers a collection. Before JDK 25, an allocation that has waited for
-    # that twice fails with an OutOfMemoryError, although the heap has room.
-    [ "$java_version" -ge 25 ] || tuning="$tuning -XX:+UnlockDiagnosticVMOptions -XX:GCLockerRetryAllocationCount=100"
+    tuning="$tuning -XX:TrimNativeHeapInterval=5000"
 }
 
 # See docs/internals/decisions/0035-warm-up.md.

@@ -136,7 +136,7 @@ class FirstStartTest {
     @Test
     void shouldSayThatItNeedsACompiler() throws IOException {
         Files.delete(checkout.resolve("jdk/bin/javac"));
-        assertRefused("no Java 17 or later with bin/javac");
+        assertRefused("Cairn needs Java 25 or later with bin/javac");
     }
 
     @Test
