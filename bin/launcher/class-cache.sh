@@ -78,10 +78,10 @@ why_unused() (
 # Prints the setting of this start with which the JVM would refuse any cache. Its own errors do not say why.
 conflict() {
     [ -z "${CAIRN_PREPARE:-}" ] || return 0
+    [ -z "$monitored" ] || { echo "$monitored" && return; }
     for option in $user_options; do
         case $option in
-            -XX:+UseZGC | -XX:-UseCompressedOops | -XX:+UseCompactObjectHeaders | -XX:StartFlightRecording* | \
-                -agentlib:jdwp* | --add-* | --limit-modules*)
+            -XX:+UseZGC | -XX:-UseCompressedOops | -Xbootclasspath* | --add-* | --limit-modules* | --patch-module*)
                 echo "${option%%=*}"
                 return
                 ;;
@@ -144,7 +144,7 @@ find_cache() {
 # Runs a JVM without the variables of the server. It is in the background so that a signal interrupts the wait.
 run_training() {
     # shellcheck disable=SC2086
-    env -i PATH="$PATH" HOME="${HOME:-/}" "$java_home/bin/java" $required -XX:+UseSerialGC -Xms48m -Xmx256m \
+    env -i PATH="$PATH" HOME="${HOME:-/}" "$java_home/bin/java" $required $enforced -XX:+UseSerialGC -Xms48m -Xmx256m \
         ${lmdb_option:+"$lmdb_option"} ${jffi_option:+"$jffi_option"} ${library_option:+"$library_option"} \
         -Xlog:disable -Xlog:all=error -cp "$class_path" "$@" >>"$work/out" 2>&1 </dev/null 3<&- 9<&- &
     trainer=$!

@@ -1,6 +1,9 @@
 # Part of bin/etcd: says where the code is, and sets the JVM options that it needs. A class cache depends on both.
 # shellcheck shell=sh
 
+# The first JDK with the fix of JDK-8380060.
+JAVA_COPIES_RIGHT=27
+
 # Sets "class_path", and the options that locate the native libraries.
 find_libraries() {
     class_path=''
@@ -25,7 +28,8 @@ find_libraries() {
     fi
 }
 
-# Sets "required" to the options of every start, including the training run.
+# Sets "required" to the options of every start, including the training run. Those in "enforced" also override the
+# user's options.
 require_options() {
     required='-XX:-UsePerfData --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
     required="$required --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED"
@@ -35,4 +39,8 @@ require_options() {
     required="$required -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false"
     # Reflection is used only during the start, a few times per method, so generated accessors do not pay off.
     required="$required -Djdk.reflect.useNativeAccessorOnly=true"
+    # With compact object headers, the optimizing compiler can zero the first four bytes of a copied array, without any
+    # error. A file of options or the vendor of the JDK may turn them on, which this script cannot see.
+    enforced=''
+    [ "$java_version" -ge "$JAVA_COPIES_RIGHT" ] || enforced=-XX:-UseCompactObjectHeaders
 }

@@ -53,6 +53,8 @@ exec_java() {
         export JAVA_TOOL_OPTIONS="$options ${JAVA_TOOL_OPTIONS:-}"
         options=''
     fi
+    # This variable overrides the command line.
+    [ -z "${_JAVA_OPTIONS:-}" ] || _JAVA_OPTIONS="$_JAVA_OPTIONS $enforced"
 
     # The JVM decodes arguments, variables and file names in the encoding of the locale. etcd always uses UTF-8.
     case $(LC_ALL=C.UTF-8 locale charmap 2>/dev/null) in

@@ -1,10 +1,19 @@
 # Part of bin/etcd: reads the user's variables and JVM options.
 # shellcheck shell=sh
 
-# Sets "collector", "profile" and "user_options". The options that describe the machine go to "limits", and those that
+# Sets "user_options" to the options of all four variables, without the quotes that the JVM removes.
+join_options() {
+    user_options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${CAIRN_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+    case $user_options in
+        *[\"\']*) user_options=$(printf %s "$user_options" | tr -d "\"'") ;;
+    esac
+}
+
+# Sets "collector", "profile" and "monitored". The options that describe the machine go to "limits", and those that
 # size the heap to "sizes".
 read_settings() {
     collector=${CAIRN_GC:-} profile=${CAIRN_PROFILE:-} limits='' sizes='' own_generations='' declared='' percentage=''
+    monitored=''
     case $collector in
         '' | serial | parallel) ;;
         *) warn "CAIRN_GC=$collector is neither serial nor parallel; using serial" ;;
@@ -13,11 +22,7 @@ read_settings() {
         '' | small) ;;
         *) warn "ignoring CAIRN_PROFILE=$CAIRN_PROFILE; the only profile is small" ;;
     esac
-    user_options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${CAIRN_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
-    # The JVM removes the quotes in its variables.
-    case $user_options in
-        *[\"\']*) user_options=$(printf %s "$user_options" | tr -d "\"'") ;;
-    esac
+    join_options
     for option in $user_options; do
         case $option in
             -XX:+UseSerialGC) collector=serial ;;
@@ -32,13 +37,43 @@ read_settings() {
             -XX:MaxRAMPercentage=[1-9]*) sizes="$sizes $option -XX:ErgoHeapSizeLimit=0" percentage=${option#*=} ;;
             -XX:M??RAMPercentage=*) sizes="$sizes $option -XX:ErgoHeapSizeLimit=0" ;;
             -Xshare:* | -XX:SharedArchiveFile=* | -XX:ArchiveClassesAtExit=* | -XX:AOT*) CAIRN_CACHE=off ;;
+            -javaagent:* | -agentlib:* | -agentpath:* | -Dcom.sun.management* | -XX:StartFlightRecording*)
+                monitored=${option%%=*}
+                ;;
+            -XX:+UseCompactObjectHeaders | -XX:-UseCompressedClassPointers) drop_if_it_corrupts "$option" ;;
         esac
     done
     apply_max_ram
 }
 
-without_max_ram() {
-    printf '%s\n' "$1" | sed -E "s/(^|[[:space:]])[\"']?-XX:MaxRAM=[^[:space:]]*//g"
+# Removes from the user's four variables the options whose beginning matches an extended regular expression. As for the
+# JVM, quotes may enclose an option or a part of it.
+drop_options() {
+    pattern="\"($1)[^\"]*\"|'($1)[^']*'|($1)(\"[^\"]*\"|'[^']*'|[^\"'[:space:]])*"
+    for variable in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS CAIRN_JAVA_OPTS _JAVA_OPTIONS; do
+        value=$(printenv "$variable" | sed -E "s/(^|[[:space:]])($pattern)//g")
+        case $value in
+            *[![:space:]]*) export "$variable=$value" ;;
+            *) unset "$variable" ;;
+        esac
+    done
+    join_options
+}
+
+# Both options move the elements of an array to where older JDKs copy them wrongly: see "require_options". A refusal to
+# start would stop all members of a fleet whose other JVMs get the option.
+drop_if_it_corrupts() {
+    [ "$java_version" -lt "$JAVA_COPIES_RIGHT" ] || return 0
+    warn "ignoring $1, with which Java $java_version can corrupt data"
+    drop_options "-XX:.${1#-XX:?}"
+}
+
+# A tool inherits the variables that were meant for the member. With the member's agent or JMX, it would not start,
+# because the member holds their ports. A flight recording would overwrite that of the member.
+drop_monitoring() {
+    [ -n "$monitored" ] || return 0
+    drop_options '-(javaagent|agentlib|agentpath):|-Dcom[.]sun[.]management|-XX:StartFlightRecording'
+    monitored=''
 }
 
 # JDK 26 warns of -XX:MaxRAM, 27 ignores it, and 28 refuses it. So this script applies the limit in their place.
@@ -50,9 +85,6 @@ apply_max_ram() {
             '' | *[!0-9]*) die "-XX:MaxRAM=$declared is not a size, such as 512m or 4g" ;;
         esac
         limits="$limits -XX:ErgoHeapSizeLimit=$declared"
-        [ -z "${JAVA_TOOL_OPTIONS:-}" ] || JAVA_TOOL_OPTIONS=$(without_max_ram "$JAVA_TOOL_OPTIONS")
-        [ -z "${JDK_JAVA_OPTIONS:-}" ] || JDK_JAVA_OPTIONS=$(without_max_ram "$JDK_JAVA_OPTIONS")
-        [ -z "${CAIRN_JAVA_OPTS:-}" ] || CAIRN_JAVA_OPTS=$(without_max_ram "$CAIRN_JAVA_OPTS")
-        [ -z "${_JAVA_OPTIONS:-}" ] || _JAVA_OPTIONS=$(without_max_ram "$_JAVA_OPTIONS")
+        drop_options -XX:MaxRAM=
     fi
 }

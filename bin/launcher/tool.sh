@@ -56,16 +56,16 @@ refuse_tool() {
         "killed. Run it in a container of its own or on another machine, or raise the memory limit."
 }
 
-# Lowers "heap" for a tool, or ends the script. The arguments are those of the command. Sets "enforced" to options that
-# override the user's, because a tool inherits the variables that were meant for the member.
+# Lowers "heap" for a tool, or ends the script. The arguments are those of the command. Adds its heap to "enforced",
+# because a tool inherits the variables that were meant for the member.
 fit_tool() {
-    enforced=''
     case $main:$* in
         "$main":--version | "$main":-version | "$main":--help | "$main":-help | "$main":-h) task=text ;;
         *.etcdutl.Main:version | *.etcdutl.Main:help) task=text ;;
         *.etcdutl.Main:*) task=work ;;
         *) return 0 ;;
     esac
+    drop_monitoring
     # A text is printed before optimized code pays off, and sooner than the JVM has loaded a class cache.
     [ "$task" != text ] || profile=small CAIRN_CACHE=off
     # The JVM copies tens of MiB of a class cache into its own memory, some of them into the heap.
@@ -77,7 +77,7 @@ fit_tool() {
     if [ "$task" = text ]; then
         [ "$room" -ge "$TEXT_TOTAL" ] || refuse_tool
         # The compiler saves two thirds of the time, and takes about 8 MiB.
-        [ "$room" -ge "$((2 * TEXT_TOTAL))" ] || enforced=-Xint
+        [ "$room" -ge "$((2 * TEXT_TOTAL))" ] || enforced="$enforced -Xint"
         heap=$TEXT_HEAP
         enforced="$enforced -Xmx${heap}m -Xms${heap}m -Xmn1m -XX:-AlwaysPreTouch"
         return
@@ -89,5 +89,5 @@ fit_tool() {
     [ "$room" -ge 512 ] || profile=small CAIRN_CACHE=off
     [ "$heap" -gt "$fitting" ] || return 0
     heap=$fitting
-    enforced="-Xmx${heap}m -Xms${TOOL_HEAP_MIN}m -XX:-AlwaysPreTouch"
+    enforced="$enforced -Xmx${heap}m -Xms${TOOL_HEAP_MIN}m -XX:-AlwaysPreTouch"
 }
