@@ -9,9 +9,11 @@ COPY deploy/container/etcdctl/ ./
 RUN sh build /out/etcdctl /out/legal
 
 # The archive for Linux has the same runtime: deploy/package/bundle reads its options here.
+# Monitoring tools inject agents and JMX into every JVM of a host, and a missing module ends the start. An agent may use
+# any standard module, so the modules from java.se on are for them.
 FROM eclipse-temurin:25-jdk AS runtime
 RUN jlink --output /out --strip-debug --no-header-files --no-man-pages --compress zip-6 --add-modules \
-    java.base,java.logging,java.management,java.naming,java.xml,jdk.attach,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.jfr,jdk.net,jdk.unsupported \
+    java.base,java.logging,java.management,java.naming,java.xml,jdk.attach,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.jfr,jdk.net,jdk.unsupported,java.se,jdk.management.agent,jdk.zipfs \
     # The start script chooses the libraries in machine code by these lines, which jlink leaves out.
     && grep -E '^(OS_ARCH|OS_NAME|LIBC)=' "$JAVA_HOME/release" >>/out/release
 
