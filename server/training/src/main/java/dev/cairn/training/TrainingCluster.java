@@ -21,8 +21,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The part of {@link TrainingRun} that is like production: three members with mutual TLS get Kubernetes' load, and one
- * of them restarts and catches up. The class cache records which methods were compiled meanwhile. Used by one
- * thread.
+ * of them restarts and catches up. The class cache records which methods were compiled meanwhile. Used by one thread.
  */
 final class TrainingCluster {
     /** For each of three clients. Enough that the methods on the path of an update are compiled. */
@@ -69,6 +68,8 @@ final class TrainingCluster {
                 "--listen-peer-urls=" + peerUrls.get(index),
                 "--initial-advertise-peer-urls=" + peerUrls.get(index),
                 "--initial-cluster=m0=%s,m1=%s,m2=%s".formatted(peerUrls.toArray()),
+                // On a busy machine, an election would fail the calls of the load.
+                "--election-timeout=5000",
                 // The disk may be that of a member that serves.
                 "--unsafe-no-fsync"));
         for (String prefix : List.of("--", "--peer-")) {
