@@ -1,6 +1,7 @@
 """Containers of the image for tests. All share the network of the tests, which has only the loopback interface."""
 
 import contextlib
+import functools
 import json
 import os
 import re
@@ -18,6 +19,7 @@ DEPLOY = REPOSITORY / "deploy"
 IMAGE = re.search(r"docker build .* -t (\S+)", (DEPLOY / "container/README.md").read_text())[1]
 ADDRESSES = ["127.0.0.11", "127.0.0.12", "127.0.0.13"]
 LIMIT_SECONDS = 120
+RUN = ("podman", "run", "--pull=never", "--network=host", "--no-healthcheck")
 ETCDCTL = ("etcdctl", "--dial-timeout=30s", "--command-timeout=30s")
 
 
@@ -82,6 +84,11 @@ def writing(*etcdctl):
         raise AssertionError(f"of {len(acknowledged)} acknowledged writes, these are lost: {lost}")
 
 
+@functools.cache
+def health_command():
+    return json.loads(output("podman", "inspect", "--format={{json .HealthCheck.Test}}", IMAGE))[1:]
+
+
 class Container:
     def __init__(self, identifier):
         self.id = identifier
@@ -89,8 +96,7 @@ class Container:
     @staticmethod
     def run(*arguments):
         """Takes the arguments of "podman run"."""
-        run = ("podman", "run", "--detach", "--pull=never", "--network=host", "--no-healthcheck")
-        return Container(output(*run, *arguments).splitlines()[-1])
+        return Container(output(*RUN, "--detach", *arguments).splitlines()[-1])
 
     def inspect(self):
         return json.loads(output("podman", "inspect", self.id))[0]
@@ -112,14 +118,16 @@ class Container:
 
     def health_check(self):
         """Runs the image's check. Podman itself would need systemd to schedule it."""
-        test = json.loads(output("podman", "inspect", "--format={{json .HealthCheck.Test}}", IMAGE))
-        return attempt("podman", "exec", self.id, *test[1:])
+        return attempt("podman", "exec", self.id, *health_command())
 
     def await_page(self, url="http://127.0.0.1:2379/health"):
+        # A call of podman for each attempt would take as much CPU as the start that it waits for.
+        process = Path(f"/proc/{self.inspect()['State']['Pid']}")
+
         def serves():
             if page(url) is not None:
                 return True
-            if not self.inspect()["State"]["Running"]:
+            if not process.exists() and not self.inspect()["State"]["Running"]:
                 raise AssertionError(f"the container has ended:\n{self.log()[-3000:]}")
             return False
 

@@ -1,20 +1,36 @@
 """Goal: the image takes the place of etcd's. Method: single containers with the commands of the documents."""
 
 import json
+import os
 import re
+import socket
+import zipfile
 
 import kubeadm
-from containers import ADDRESSES, DEPLOY, IMAGE, REPOSITORY, ContainerTest, output, page, wait_for
+from containers import ADDRESSES, DEPLOY, IMAGE, REPOSITORY, RUN, ContainerTest, attempt, output, page, wait_for
 
 BYTES_MAX = 300_000_000
 LISTEN = ("--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://localhost:2379")
+# Saves CPU where the JVM's options do not matter.
+SMALL = "--env=CAIRN_PROFILE=small"
+# Like real agents, it listens on a port, and uses modules that the server does not need.
+AGENT = """
+public class Agent {
+    static java.net.ServerSocket port;
+
+    public static void premain(String options) throws Exception {
+        port = new java.net.ServerSocket(9404, 1, java.net.InetAddress.getLoopbackAddress());
+        java.beans.Introspector.getBeanInfo(java.sql.Date.class);
+        java.nio.file.FileSystems.newFileSystem(java.nio.file.Path.of("/agent/agent.jar")).close();
+        System.err.println("the agent runs");
+    }
+}
+"""
 
 
 class ImageTest(ContainerTest):
     def run_to_end(self, *arguments):
-        container = self.start(*arguments)
-        self.assertEqual(container.await_end(), 0, container.log())
-        return container.log()
+        return output(*RUN, "--rm", *arguments)
 
     def assert_healthy(self, container, healthy=True):
         check = container.health_check()
@@ -23,11 +39,11 @@ class ImageTest(ContainerTest):
 
     def test_is_small_and_holds_no_file_twice(self):
         layers = int(output("podman", "inspect", "--format={{.Size}}", IMAGE))
-        files = int(self.run_to_end(IMAGE, "du", "-sxb", "/").split()[0])
+        files, _, *caches = self.run_to_end(IMAGE, "sh", "-c", "du -sxb / && ls /opt/cairn/cache").split()
         print(f"{layers / 1e6:.0f} MB ", end="", flush=True)
         self.assertLess(layers, BYTES_MAX)
-        self.assertLess(layers, files * 1.05)
-        self.assertRegex(self.run_to_end(IMAGE, "ls", "/opt/cairn/cache"), r"\Aclasses-\d+-\d+-\d+\Z")
+        self.assertLess(layers, int(files) * 1.05)
+        self.assertRegex(" ".join(caches), r"\Aclasses-\d+-\d+-\d+\Z")
 
     def test_has_one_name_with_the_versions_of_its_programs(self):
         version = self.run_to_end(IMAGE, "etcd", "--version")
@@ -76,8 +92,25 @@ class ImageTest(ContainerTest):
         for options in ([], ["--volume=data:/etcd-data"], [f"--volume={self.folder('root')}:/etcd-data"],
                         ["--user=1001:0", f"--volume={self.folder('user', 1001)}:/etcd-data"]):
             with self.subTest(options):
-                server = self.start(*options, IMAGE, "/usr/local/bin/etcd", "--data-dir", "/etcd-data").await_page()
-                self.assertEqual(server.stop(), 0)
+                server = self.start(SMALL, *options, IMAGE, "/usr/local/bin/etcd", "--data-dir", "/etcd-data")
+                self.assertEqual(server.await_page().stop(), 0)
+
+    def test_serves_with_the_agent_and_the_jmx_port_of_a_monitoring_tool(self):
+        folder = self.folder("agent")
+        (folder / "Agent.java").write_text(AGENT)
+        output(f"{os.environ['JAVA_HOME']}/bin/javac", "-J-XX:TieredStopAtLevel=1", folder / "Agent.java")
+        with zipfile.ZipFile(folder / "agent.jar", "w") as jar:
+            jar.writestr("META-INF/MANIFEST.MF", "Premain-Class: Agent\n")
+            jar.write(folder / "Agent.class", "Agent.class")
+        jmx = " ".join(f"-Dcom.sun.management.jmxremote.{setting}"
+                       for setting in ("port=9010", "host=127.0.0.1", "authenticate=false", "ssl=false"))
+        server = self.start(SMALL, f"--volume={folder}:/agent", "--env=JAVA_TOOL_OPTIONS=-javaagent:/agent/agent.jar",
+                            f"--env=JDK_JAVA_OPTIONS={jmx} -Djava.rmi.server.hostname=127.0.0.1", IMAGE).await_page()
+        socket.create_connection(("127.0.0.1", 9010)).close()
+        self.assert_healthy(server)
+        self.assertIn("Manages snapshot files.", tool := server.execute("etcdutl", "snapshot", "--help"))
+        self.assertIn("the agent runs", log := server.log())
+        self.assertNotIn("[error]", tool + log)
 
     def fake_java(self, script):
         """The options for a JDK in /fake, whose "java" is this script."""
@@ -106,14 +139,15 @@ class ImageTest(ContainerTest):
         # The server's process ID begins with 9, so the processes of the check come before it in a list of /proc.
         script = """until [ "$(readlink /proc/self)" -ge 90 ]; do :; done
                     ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:2381 etcd "$@"; exit"""
-        waiting = self.start(IMAGE, "sh", "-c", script, "sh",
+        waiting = self.start(SMALL, IMAGE, "sh", "-c", script, "sh",
                              f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
                              f"--initial-cluster=default={peer},absent=http://127.0.0.1:2390")
         self.assert_healthy(waiting.await_page("http://127.0.0.1:2381/livez"), False)
         waiting.kill()
         url = "https://127.0.0.1:2379"
-        tls = self.start("--read-only", "--read-only-tmpfs=false", "--volume=data:/var/lib/etcd", IMAGE,
+        tls = self.start(SMALL, "--read-only", "--read-only-tmpfs=false", "--volume=data:/var/lib/etcd", IMAGE,
                          "--auto-tls", f"--listen-client-urls={url}", f"--advertise-client-urls={url}")
+        wait_for("the server", lambda: "ready to serve client requests" in tls.log())
         tls.etcdctl(f"--endpoints={url}", "--insecure-skip-tls-verify", "endpoint", "health")
         self.assertIn("CorrettoCryptoProvider.so", tls.process_file("maps"))
         self.assertNotIn("failed to load the native ciphers", tls.log())
@@ -136,14 +170,14 @@ class ImageTest(ContainerTest):
             ([f"--volume={settings}:/opt/bitnami/etcd/conf/etcd.yaml"], "ETCD_CONFIG_FILE"),
         ):
             with self.subTest(options):
-                server = self.start(*options, IMAGE)
-                self.assertEqual(server.await_end(), 1)
-                self.assertIn(advice, server.log())
-                self.assertNotIn("example", server.log())
+                refused = attempt(*RUN, "--rm", *options, IMAGE)
+                self.assertEqual(refused.returncode, 1)
+                self.assertIn(advice, refused.stdout)
+                self.assertNotIn("example", refused.stdout)
 
     def test_serves_bitnamis_volume_as_advised(self):
         volume = self.folder("volume", 1001)
-        options = ("--user=1001", f"--volume={volume}:/bitnami/etcd", "--env=ALLOW_NONE_AUTHENTICATION=yes")
+        options = ("--user=1001", f"--volume={volume}:/bitnami/etcd", "--env=ALLOW_NONE_AUTHENTICATION=yes", SMALL)
         server = self.start(*options, "--env=ETCD_DATA_DIR=/bitnami/etcd/data", IMAGE, *LISTEN)
         server.await_page("http://127.0.0.2:2379/health").etcdctl("put", "greeting", "hello")
         self.assertTrue((volume / "data/member").is_dir())
