@@ -28,6 +28,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,17 +146,39 @@ class JvmOptionsTest {
     @ParameterizedTest
     @ValueSource(strings = {"CAIRN_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
     void shouldLetTheUserOverrideItsOptions(String variable) {
-        assertThat(mebibytes(print(variable, "-Xmx128m"), "MaxHeapSize")).isEqualTo(128);
+        Command.Result small = print(variable, "-Xmx128m -XX:InlineSmallCode=2000");
+        assertThat(mebibytes(small, "MaxHeapSize")).isEqualTo(128);
+        assertThat(flag(small, "InlineSmallCode")).isEqualTo("2000");
+        Command.Result large = print(variable, "-XX:MaxRAM=8g -XX:MaxRAMPercentage=75 -XX:+UseG1GC -Xlog:gc");
+        assertThat(mebibytes(large, "MaxHeapSize")).isEqualTo(6144);
+        assertThat(large.out()).contains("Using G1");
+    }
+
+    /** The script reads all variables as one list, so one variable stands for all. */
+    @Test
+    void shouldMakeWayForTheUsersHeapCollectorAndCache() {
+        String variable = "JAVA_TOOL_OPTIONS";
         assertThat(mebibytes(print(variable, "-Xmx128m -XX:+UseParallelGC"), "MaxHeapSize"))
                 .isEqualTo(128);
         assertThat(mebibytes(print(variable, "-Xms3g"), "InitialHeapSize")).isEqualTo(3072);
-        assertThat(mebibytes(print(variable, "-XX:MaxRAM=8g -XX:MaxRAMPercentage=75"), "MaxHeapSize"))
-                .isEqualTo(6144);
-        assertThat(flag(print(variable, "-XX:InlineSmallCode=2000"), "InlineSmallCode"))
-                .isEqualTo("2000");
-        assertThat(print(variable, "-XX:+UseG1GC -Xlog:gc").success()).contains("Using G1");
         assertThat(print(variable, "-XX:+UseZGC -Xlog:gc").success()).contains("Using The Z Garbage Collector");
         assertThat(print(variable, "-Xshare:off").err()).doesNotContain("cairn.cache.script");
+    }
+
+    /** With either option, JDK 25 can zero the first four bytes of a copied array (JDK-8380060). */
+    @ParameterizedTest
+    @EnabledForJreRange(maxVersion = 26)
+    @ValueSource(strings = {"CAIRN_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"})
+    void shouldKeepTheObjectHeadersWithWhichArraysAreCopiedCorrectly(String variable) throws IOException {
+        Command.Result asked = print(variable, "-XX:+UseCompactObjectHeaders -XX:-UseCompressedClassPointers");
+        assertThat(flag(asked, "UseCompactObjectHeaders")).isEqualTo("false");
+        assertThat(asked.out()).doesNotContainPattern("UseCompressedClassPointers += false");
+        assertThat(asked.err())
+                .contains("ignoring -XX:+UseCompactObjectHeaders", "ignoring -XX:-UseCompressedClassPointers");
+
+        Path file = Files.writeString(directory.resolve("options"), "-XX:+UseCompactObjectHeaders");
+        assertThat(flag(print(variable, "-XX:VMOptionsFile=" + file), "UseCompactObjectHeaders"))
+                .isEqualTo("false");
     }
 
     /** A tool keeps the optimizing compiler, without which a large restore takes half as long again. */
@@ -222,16 +245,13 @@ class JvmOptionsTest {
         assertThat(result.out() + result.err()).contains(text);
         assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(8);
         assertThat(flag(result, "UseCompiler")).isEqualTo("false");
-        assertThat(flag(
-                        runInPod(2, 440, 0, command, "-XX:+PrintFlagsFinal -XX:-DisplayVMOutputToStderr"),
-                        "UseCompiler"))
-                .isEqualTo("true");
+        assertThat(flag(runInPod(2, 440, 0, command, PRINT), "UseCompiler")).isEqualTo("true");
 
         assertThat(runInPod(2, 490, 0, command, "").err()).contains("uses 490 of 512 MiB");
     }
 
     private Command.Result printToolInPod(int version, long processMebibytes, long tmpfsMebibytes) throws IOException {
-        return runInPod(version, processMebibytes, tmpfsMebibytes, "utl doctor", "-XX:+PrintFlagsFinal --dry-run");
+        return runInPod(version, processMebibytes, tmpfsMebibytes, "utl doctor", PRINT);
     }
 
     /**

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -46,18 +47,19 @@ class StartScriptTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
     /**
-     * A fake JVM: creates the requested cache, fails at that if the file "broken" exists, takes its build from the file
-     * "build", and otherwise prints its arguments.
+     * A fake JVM: creates the requested cache, fails at that if the file "broken" exists, and notes the settings of that
+     * in the file "training". It takes its build from the file "build", and otherwise prints its options.
      */
     private static final String REPEATING_JAVA = """
             #!/bin/sh
             for argument; do
                 case $argument in
                     -Xinternalversion) cat build; exit ;;
+                    -XX:AOTMode=*) { echo "$@" && env; } >>training ;;
                     -XX:AOTCacheOutput=*) cat broken 2>/dev/null && exit 7; echo classes >"${argument#*=}"; exit ;;
                 esac
             done
-            printf '%s\\n' "$0" "$@"
+            printf '%s\\n' "$0" "$@" "$JAVA_TOOL_OPTIONS" "$JDK_JAVA_OPTIONS" "$_JAVA_OPTIONS"
             """;
 
     /** The second line of {@code --version}, for a build of a Git checkout. */
@@ -277,13 +279,73 @@ class StartScriptTest {
     @Test
     void shouldUseTheJavaThatTheEnvironmentNames() throws Exception {
         String etcd = distribution.resolve("bin/etcd").toString();
-        Path seventeen = java("seventeen", "17.0.1");
-        Map<String, String> variables = Map.of("JAVA_HOME", seventeen.toString(), "CAIRN_CACHE", "off");
-        assertThat(start(variables, etcd).success()).startsWith(seventeen + "/bin/java\n");
-        Path eight = java("eight", "1.8.0_1");
-        assertThat(start(Map.of("JAVA_HOME", eight.toString(), "CAIRN_CACHE", "off"), etcd)
+        Path current = java("current", "25.0.1");
+        Map<String, String> variables = Map.of("JAVA_HOME", current.toString(), "CAIRN_CACHE", "off");
+        assertThat(start(variables, etcd).success()).startsWith(current + "/bin/java\n");
+        Path old = java("old", "24.0.2");
+        assertThat(start(Map.of("JAVA_HOME", old.toString(), "CAIRN_CACHE", "off"), etcd)
                         .out())
-                .doesNotContain(eight.toString());
+                .doesNotContain(old.toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1.8.0_1", "24.0.2"})
+    void shouldRefuseAnOlderJavaInOneSentence(String version) throws Exception {
+        Path java = java("java", version);
+        Command.Result result = startWith(java, distribution);
+        assertThat(result.exit()).isOne();
+        assertThat(result.out() + result.err())
+                .isEqualTo("etcd: Cairn needs Java 25 or later, but CAIRN_JAVA_HOME=" + java + " has " + version + "\n");
+    }
+
+    /** {@code JvmOptionsTest} shows what a real JVM makes of the options. */
+    @Test
+    void shouldLeaveTheObjectHeadersToAJavaThatCopiesArraysCorrectly() throws Exception {
+        String asked = "CAIRN_JAVA_OPTS=-XX:+UseCompactObjectHeaders";
+        assertThat(startWith(java("affected", "26.0.2"), distribution, asked).success())
+                .contains("-XX:-UseCompactObjectHeaders")
+                .doesNotContain("-XX:+UseCompactObjectHeaders");
+        Command.Result fixed = startWith(java("fixed", "27"), distribution, asked);
+        assertThat(fixed.success())
+                .contains("-XX:+UseCompactObjectHeaders")
+                .doesNotContain("-XX:-UseCompactObjectHeaders");
+        assertThat(fixed.err()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "JAVA_TOOL_OPTIONS, -javaagent:/a.jar=9404:rules.yaml",
+        "JDK_JAVA_OPTIONS, -Dcom.sun.management.jmxremote.port=9010",
+        "_JAVA_OPTIONS, -agentpath:/a.so",
+        "CAIRN_JAVA_OPTS, -agentlib:jdwp=address=5005",
+        "CAIRN_JAVA_OPTS, -XX:StartFlightRecording=filename=a.jfr"
+    })
+    void shouldLeaveMonitoringToTheServerAndTheClassCacheToTools(String variable, String option) throws Exception {
+        Path java = java("java", "25.0.1");
+        String setting = variable + "=-Dfirst " + option + " -Dlast";
+        startWith(java, distribution, "CAIRN_PREPARE=yes", setting).success();
+        assertThat(directory.resolve("training")).content().contains("AOTMode").doesNotContain(option);
+
+        Command.Result server = startWith(java, distribution, setting);
+        assertUnused(server, option.replaceFirst("=.*", ""));
+        assertThat(server.out()).contains(option);
+        assertThat(startTool(java, setting, "doctor"))
+                .contains("-Dfirst", "-Dlast", "-XX:AOTCache=")
+                .doesNotContain(option);
+    }
+
+    @Test
+    void shouldKeepAgentsInQuotesFromATool() throws Exception {
+        String options = "\"-javaagent:/a b.jar\" -Dkept='c d' -javaagent:'/e f.jar'=g '-agentpath:/h i.so'";
+        assertThat(startTool(java("java", "25.0.1"), "JAVA_TOOL_OPTIONS=" + options, "version"))
+                .contains(" -Dkept='c d'\n")
+                .doesNotContain("agent", "b.jar");
+    }
+
+    private String startTool(Path java, String setting, String command) {
+        String tool = distribution.resolve("bin/etcdutl").toString();
+        return start(Map.of("CAIRN_JAVA_HOME", java.toString(), "CAIRN_CACHE", ""), "env", setting, tool, command)
+                .success();
     }
 
     @Test
@@ -367,7 +429,7 @@ class StartScriptTest {
     }
 
     private static void assertUnused(Command.Result result, String reason) {
-        assertThat(result.success()).doesNotContain("AOTCache", "SharedArchiveFile");
+        assertThat(result.success()).doesNotContain("AOTCache");
         assertThat(result.err()).hasLineCount(1).contains("not using a class cache", reason);
     }
 
@@ -379,7 +441,7 @@ class StartScriptTest {
         assertThat(startWith(java, distribution).err()).as("without a cache").isEmpty();
         startWith(java, distribution, "CAIRN_PREPARE=yes").success();
 
-        assertUnused(startWith(java("older", "21.0.1"), distribution), "not made with Java 21");
+        assertUnused(startWith(java("next", "26"), distribution), "not made with Java 26");
         assertUnused(startWith(java("newer", "25.0.2"), distribution), "another JDK");
         Path build = Files.writeString(directory.resolve("build"), "another build of this version");
         assertUnused(startWith(java, distribution), "another JDK");
@@ -459,20 +521,7 @@ class StartScriptTest {
                 "HOME",
                 directory.resolve("home").toString());
         Path own = distribution.resolve("cache");
-        assertThat(Command.start(
-                                List.of(etcd),
-                                Map.of(
-                                        "CAIRN_JAVA_HOME",
-                                        directory + "/java",
-                                        "CAIRN_CACHE",
-                                        "",
-                                        "CAIRN_PREPARE",
-                                        "yes"),
-                                directory)
-                        .input("")
-                        .await(LIMIT)
-                        .success())
-                .isEmpty();
+        assertThat(start(variables, "env", "CAIRN_PREPARE=yes", etcd).success()).isEmpty();
         Files.setPosixFilePermissions(distribution, PosixFilePermissions.fromString("r-xr-xr-x"));
         try {
             boolean isRoot = start(Map.of(), "id", "-u").out().equals("0\n");
