@@ -47,16 +47,34 @@ class JvmOptionsTest {
     private static final String PRINT =
             " -XX:+DisplayVMOutputToStdout -XX:+PrintFlagsFinal -XshowSettings:properties -version";
 
+    /** Unlike after {@code -version}, the JVM also reads the options that the script puts after the user's. */
+    private static final String DRY_RUN = " -XX:+DisplayVMOutputToStdout -XX:+PrintFlagsFinal --dry-run";
+
     @TempDir
     Path directory;
 
+    /** Without a class cache, whose loading would take most of the time. */
     private Command.Result print(String variable, String options, String... launcher) {
-        Map<String, String> variables = new HashMap<>(Map.of(
-                "CAIRN_CACHE", directory.resolve("cache").toString(), "CAIRN_PROFILE", "", "CAIRN_JAVA_OPTS", PRINT));
-        variables.merge(variable, options, (print, own) -> own + print);
+        return run(PRINT, variable, options, launcher);
+    }
+
+    private Command.Result run(String ending, String variable, String options, String... launcher) {
+        Map<String, String> variables =
+                new HashMap<>(Map.of("CAIRN_CACHE", "off", "CAIRN_PROFILE", "", "CAIRN_JAVA_OPTS", ending));
+        variables.merge(variable, options, (last, own) -> own + last);
         List<String> command = new ArrayList<>(List.of(launcher));
         command.add(Programs.ours().toString());
         return Command.start(command, variables, directory).await(LIMIT);
+    }
+
+    /** The path of the JDK is part of the name of a cache, so none that exists is found. */
+    private Command.Result printBeforeTheFirstCache(String variable, String options) {
+        return print(
+                variable,
+                options,
+                "env",
+                "CAIRN_CACHE=" + directory.resolve("cache"),
+                "CAIRN_JAVA_HOME=" + System.getProperty("java.home") + "/.");
     }
 
     private static String flag(Command.Result result, String name) {
@@ -81,12 +99,8 @@ class JvmOptionsTest {
             16g,      16,    2048, Serial,    4, true
             """)
     void shouldFollowTheLimits(String memory, int cores, long heap, String collector, String tier, boolean creates) {
-        // The path of the JDK is part of the name of a cache, so none that exists is found.
-        Command.Result result = print(
-                "CAIRN_JAVA_OPTS",
-                "-XX:MaxRAM=" + memory + " -XX:ActiveProcessorCount=" + cores,
-                "env",
-                "CAIRN_JAVA_HOME=" + System.getProperty("java.home") + "/.");
+        Command.Result result = printBeforeTheFirstCache(
+                "CAIRN_JAVA_OPTS", "-XX:MaxRAM=" + memory + " -XX:ActiveProcessorCount=" + cores);
         assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(heap);
         assertThat(flag(result, "Use" + collector + "GC")).isEqualTo("true");
         assertThat(flag(result, "TieredStopAtLevel")).isEqualTo(tier);
@@ -161,8 +175,10 @@ class JvmOptionsTest {
         assertThat(mebibytes(print(variable, "-Xmx128m -XX:+UseParallelGC"), "MaxHeapSize"))
                 .isEqualTo(128);
         assertThat(mebibytes(print(variable, "-Xms3g"), "InitialHeapSize")).isEqualTo(3072);
-        assertThat(print(variable, "-XX:+UseZGC -Xlog:gc").success()).contains("Using The Z Garbage Collector");
-        assertThat(print(variable, "-Xshare:off").err()).doesNotContain("cairn.cache.script");
+        assertThat(print(variable, "-XX:+UseZGC -Xlog:gc", "env", "CAIRN_CACHE=")
+                        .success())
+                .contains("Using The Z Garbage Collector");
+        assertThat(printBeforeTheFirstCache(variable, "-Xshare:off").err()).doesNotContain("cairn.cache.script");
     }
 
     /** With either option, JDK 25 can zero the first four bytes of a copied array (JDK-8380060). */
@@ -177,7 +193,7 @@ class JvmOptionsTest {
                 .contains("ignoring -XX:+UseCompactObjectHeaders", "ignoring -XX:-UseCompressedClassPointers");
 
         Path file = Files.writeString(directory.resolve("options"), "-XX:+UseCompactObjectHeaders");
-        assertThat(flag(print(variable, "-XX:VMOptionsFile=" + file), "UseCompactObjectHeaders"))
+        assertThat(flag(run(DRY_RUN, variable, "-XX:VMOptionsFile=" + file), "UseCompactObjectHeaders"))
                 .isEqualTo("false");
     }
 
@@ -245,13 +261,13 @@ class JvmOptionsTest {
         assertThat(result.out() + result.err()).contains(text);
         assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(8);
         assertThat(flag(result, "UseCompiler")).isEqualTo("false");
-        assertThat(flag(runInPod(2, 440, 0, command, PRINT), "UseCompiler")).isEqualTo("true");
+        assertThat(flag(runInPod(2, 440, 0, command, DRY_RUN), "UseCompiler")).isEqualTo("true");
 
         assertThat(runInPod(2, 490, 0, command, "").err()).contains("uses 490 of 512 MiB");
     }
 
     private Command.Result printToolInPod(int version, long processMebibytes, long tmpfsMebibytes) throws IOException {
-        return runInPod(version, processMebibytes, tmpfsMebibytes, "utl doctor", PRINT);
+        return runInPod(version, processMebibytes, tmpfsMebibytes, "utl doctor", DRY_RUN);
     }
 
     /**

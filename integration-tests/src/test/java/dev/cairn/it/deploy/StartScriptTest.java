@@ -47,8 +47,8 @@ class StartScriptTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
     /**
-     * A fake JVM: creates the requested cache, fails at that if the file "broken" exists, and notes the settings of that
-     * in the file "training". It takes its build from the file "build", and otherwise prints its options.
+     * A fake JVM: creates the requested cache, fails at that if the file "broken" exists, and notes its settings in
+     * the file "training". It takes its build from the file "build", and otherwise prints its options.
      */
     private static final String REPEATING_JAVA = """
             #!/bin/sh
@@ -295,7 +295,8 @@ class StartScriptTest {
         Command.Result result = startWith(java, distribution);
         assertThat(result.exit()).isOne();
         assertThat(result.out() + result.err())
-                .isEqualTo("etcd: Cairn needs Java 25 or later, but CAIRN_JAVA_HOME=" + java + " has " + version + "\n");
+                .isEqualTo(
+                        "etcd: Cairn needs Java 25 or later, but CAIRN_JAVA_HOME=" + java + " has " + version + "\n");
     }
 
     /** {@code JvmOptionsTest} shows what a real JVM makes of the options. */
