@@ -28,14 +28,12 @@ find_libraries() {
     fi
 }
 
-# Sets "required" to the options of every start, including the training run. Those in "enforced" also override the
-# user's options.
+# Sets "required" to the options of every start, including the training run, and "enforced" to those that also
+# override the user's. See docs/internals/decisions/0045-jvm-options.md.
 require_options() {
     required='-XX:-UsePerfData --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
     required="$required --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED"
-    # By default, Netty samples one buffer in a hundred for leak detection.
-    required="$required -Dio.grpc.netty.shaded.io.netty.leakDetection.level=disabled"
-    # Its flight recorder events cost 30 ms and 5 MiB.
+    # Netty's events for the flight recorder cost 7 MiB.
     required="$required -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false"
     # Reflection is used only during the start, a few times per method, so generated accessors do not pay off.
     required="$required -Djdk.reflect.useNativeAccessorOnly=true"

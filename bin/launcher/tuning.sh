@@ -20,8 +20,8 @@ tune_collector() {
     [ -n "$own_generations" ] || tuning="$tuning $generations"
     # A full collection returns all unused memory, instead of a part each time.
     tuning="$tuning -XX:-ShrinkHeapInSteps -XX:MarkSweepDeadRatio=0"
-    # By default, the growth of classes and of compiled code causes full collections.
-    tuning="$tuning -XX:MetaspaceSize=96m -XX:SweeperThreshold=50"
+    # By default, the growth of classes causes full collections.
+    tuning="$tuning -XX:MetaspaceSize=96m"
     # The C library keeps what the compilers and LMDB have freed, in up to eight arenas for each core.
     export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
     tuning="$tuning -XX:TrimNativeHeapInterval=5000"
