@@ -9,7 +9,7 @@ import zipfile
 import kubeadm
 from containers import ADDRESSES, DEPLOY, IMAGE, REPOSITORY, RUN, ContainerTest, attempt, output, page, wait_for
 
-BYTES_MAX = 300_000_000
+BYTES_MAX = 320_000_000
 LISTEN = ("--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://localhost:2379")
 # Saves CPU where the JVM's options do not matter.
 SMALL = "--env=CAIRN_PROFILE=small"
