@@ -32,7 +32,6 @@ find_libraries() {
 # override the user's. See docs/internals/decisions/0045-jvm-options.md.
 require_options() {
     required='-XX:-UsePerfData --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
-    required="$required --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED"
     # Netty's events for the flight recorder cost 7 MiB.
     required="$required -Dio.grpc.netty.shaded.io.netty.jfr.enabled=false"
     # Reflection is used only during the start, a few times per method, so generated accessors do not pay off.
