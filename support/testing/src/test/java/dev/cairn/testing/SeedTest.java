@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
 import org.junit.jupiter.api.AfterEach;
@@ -38,10 +39,26 @@ class SeedTest {
     }
 
     @Test
+    void shouldRepeatTheSeedsOfARunWithoutAText() {
+        System.clearProperty("cairn.seeds");
+        long seed = Seed.choose();
+        System.setProperty("cairn.seeds", Seed.text());
+        assertThat(Seed.choose()).isEqualTo(seed);
+    }
+
+    @Test
+    void shouldGoOnUntilBothTheTimeAndTheCountAreReached() {
+        assertThat(Seed.during(Duration.ZERO, 3).toArray())
+                .isEqualTo(Seed.of(List.of(), 3).toArray());
+        assertThat(Seed.during(Duration.ofDays(1), 3).limit(10).toArray()).hasSize(10);
+    }
+
+    @Test
     void shouldUseOnlyTheGivenSeed() {
         System.setProperty("cairn.seed", "-5");
         assertThat(Seed.choose()).isEqualTo(-5);
         assertThat(Seed.of(List.of(7L), 3).toArray()).containsExactly(-5);
+        assertThat(Seed.during(Duration.ofDays(1), 3).toArray()).containsExactly(-5);
     }
 
     @Test
