@@ -1,10 +1,12 @@
 package dev.cairn.schedules;
 
+import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 import kotlin.Unit;
 import org.pastalab.fray.core.TestRunner;
@@ -15,8 +17,9 @@ import org.pastalab.fray.core.command.NetworkDelegateType;
 import org.pastalab.fray.core.command.SystemTimeDelegateType;
 
 /**
- * The program that explores a scenario, on the JDK of {@link FrayJdk}. Arguments: scenario, first seed, schedules at
- * most, seconds at most, an empty directory. It ends at the first finding, with {@link #FOUND}.
+ * The program that explores scenarios, on the JDK of {@link FrayJdk}. Arguments: first seed, schedules at most, seconds
+ * at most, an empty directory, and the scenarios. The limits apply to each scenario. It ends at the first finding, with
+ * {@link #FOUND}.
  */
 final class Explorer {
     static final int FOUND = 3;
@@ -29,6 +32,7 @@ final class Explorer {
     /** How far Fray's clock advances with each reading. */
     private static final long CLOCK_STEP_NANOS = 1000;
 
+    private static Scenario scenario;
     private static SeededScheduler scheduler;
     private static Schedule schedule;
     private static long schedules;
@@ -36,30 +40,38 @@ final class Explorer {
     private Explorer() {}
 
     public static void main(String[] arguments) throws Exception {
-        Scenario scenario = Scenario.valueOf(arguments[0]);
-        long firstSeed = Long.parseLong(arguments[1]);
-        Path directory = Path.of(arguments[4]);
+        for (String name : List.of(arguments).subList(4, arguments.length)) {
+            scenario = Scenario.valueOf(name);
+            schedules = 0;
+            explore(
+                    Long.parseLong(arguments[0]),
+                    Integer.parseInt(arguments[1]),
+                    Integer.parseInt(arguments[2]),
+                    Files.createDirectory(Path.of(arguments[3], name)));
+        }
+        Runtime.getRuntime().halt(0);
+    }
+
+    private static void explore(long firstSeed, int schedulesMax, int secondsMax, Path directory) throws Exception {
         Path files = directory.resolve("files");
         if (scenario == Scenario.DEFRAGMENT) {
             StoreScenario.loadLmdb(directory.resolve("first"));
         }
         Configuration[] configuration = new Configuration[1];
         LambdaExecutor body = new LambdaExecutor(() -> {
-            run(scenario, (SeededScheduler) configuration[0].getScheduler(), files);
+            run((SeededScheduler) configuration[0].getScheduler(), files);
             return Unit.INSTANCE;
         });
-        configuration[0] = configuration(
-                body, firstSeed, Integer.parseInt(arguments[2]), Integer.parseInt(arguments[3]), directory);
+        configuration[0] = configuration(body, firstSeed, schedulesMax, secondsMax, directory);
         Throwable finding = new TestRunner(configuration[0]).run();
         if (finding != null) {
             System.err.println(Files.readString(directory.resolve("report").resolve("fray.log")));
             report("Fray", finding);
         }
         System.err.println(scenario + ": no finding in " + schedules + " schedules from seed " + firstSeed);
-        Runtime.getRuntime().halt(0);
     }
 
-    private static void run(Scenario scenario, SeededScheduler next, Path files) {
+    private static void run(SeededScheduler next, Path files) {
         scheduler = next;
         schedule = new Schedule(next.seed, next, files);
         schedules++;
@@ -101,8 +113,8 @@ final class Explorer {
     /** Prints a finding and ends the process. Any thread. */
     static void report(String thread, Throwable finding) {
         scheduler.keepRunning();
-        System.err.println(
-                "finding with seed " + scheduler.seed + ", in schedule " + schedules + ", on " + thread + ":");
+        System.err.println("finding with -Dcairn.schedules.only=" + scenario + " " + Seed.replay(scheduler.seed)
+                + ", in schedule " + schedules + ", on " + thread + ":");
         finding.printStackTrace();
         for (Thread other : schedule.threads.alive()) {
             System.err.println(other.getName());
@@ -113,7 +125,7 @@ final class Explorer {
         Runtime.getRuntime().halt(FOUND);
     }
 
-    private static void delete(Path directory) throws IOException {
+    static void delete(Path directory) throws IOException {
         if (Files.exists(directory)) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

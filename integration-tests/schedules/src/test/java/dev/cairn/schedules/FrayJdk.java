@@ -15,11 +15,15 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** The running JDK with Fray's instrumentation of its classes, under {@code target}. Thread-safe. */
+/**
+ * The running JDK with Fray's instrumentation of its classes. It is kept in {@code ~/.cache/cairn-tests}, which all
+ * checkouts share and which may be deleted. Thread-safe.
+ */
 final class FrayJdk {
-    /** Fray instruments this release only. */
-    private static final int RELEASE = 25;
-
+    private static final Path CACHE = Path.of(
+            System.getenv().getOrDefault("XDG_CACHE_HOME", System.getProperty("user.home") + "/.cache"), "cairn-tests");
+    private static final String MODULES =
+            "java.base,java.instrument,java.logging,java.management,java.sql,jdk.management,jdk.unsupported";
     private static final String CLASS_PATH = System.getProperty("java.class.path");
     private static final long LINK_SECONDS = 300;
     private static final long START_SECONDS = 120;
@@ -33,8 +37,9 @@ final class FrayJdk {
         this.home = home;
     }
 
+    /** Fray does not instrument later releases than 25. */
     static boolean isPossible() {
-        return Runtime.version().feature() == RELEASE
+        return Runtime.version().feature() == 25
                 && System.getProperty("os.name").equals("Linux")
                 && System.getProperty("os.arch").equals("amd64");
     }
@@ -42,10 +47,14 @@ final class FrayJdk {
     /** Links the JDK, unless an earlier run has. That takes about 20 s. */
     static FrayJdk link() throws IOException, InterruptedException {
         String agent = jars("fray-instrumentation-jdk");
-        Path target = Files.createDirectories(Path.of("target", "fray")).toAbsolutePath();
-        Path home = target.resolve(Runtime.version() + "-" + Path.of(agent).getFileName());
+        String name = String.join(
+                "-",
+                Path.of(agent).getFileName().toString().replace(".jar", ""),
+                Runtime.version().toString(),
+                Integer.toHexString(Objects.hash(System.getProperty("java.home"), MODULES)));
+        Path home = CACHE.resolve(name);
         if (!Files.exists(home)) {
-            Path work = Files.createTempDirectory(target, "link");
+            Path work = Files.createTempDirectory(Files.createDirectories(CACHE), "link");
             Path linked = work.resolve("jdk");
             String modules = jars("fray-instrumentation-(jdk|base)|fray-runtime|kotlin-(stdlib|reflect)|asm(-[a-z]+)?");
             Ending ending = run(
@@ -57,8 +66,7 @@ final class FrayJdk {
                             "-J--module-path=" + modules,
                             "-J--class-path=" + modules,
                             "-J--add-modules=org.pastalab.fray.instrumentation.jdk",
-                            "--add-modules=java.base,java.instrument,java.logging,java.management,java.sql,"
-                                    + "jdk.management,jdk.unsupported",
+                            "--add-modules=" + MODULES,
                             "--release-info=add:IMPLEMENTOR=Fray",
                             "--fray-instrumentation",
                             "--output=" + linked),
@@ -68,18 +76,27 @@ final class FrayJdk {
             try (InputStream library = Objects.requireNonNull(FrayJdk.class.getResourceAsStream("/libjvmti.so"))) {
                 Files.copy(library, linked.resolve("libjvmti.so"));
             }
-            Files.move(linked, home, StandardCopyOption.ATOMIC_MOVE);
+            try {
+                Files.move(linked, home, StandardCopyOption.ATOMIC_MOVE);
+            } catch (IOException e) {
+                // Another checkout may have been faster.
+                if (!Files.exists(home)) {
+                    throw e;
+                }
+            }
+            Explorer.delete(work);
         }
         return new FrayJdk(home);
     }
 
     /**
-     * Runs the {@link Explorer}.
+     * Runs the {@link Explorer} in one process, until the first finding.
      *
-     * @param schedulesMax -1 for as many as the time allows
+     * @param schedulesMax for each scenario; -1 for as many as the time allows
+     * @param secondsMax for each scenario; the process fails if all together take much longer
      * @param directory for its files; classes in it replace those of the product
      */
-    Ending explore(Scenario scenario, long firstSeed, int schedulesMax, int secondsMax, Path directory)
+    Ending explore(List<Scenario> scenarios, long firstSeed, int schedulesMax, int secondsMax, Path directory)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
                 home.resolve("bin/java").toString(),
@@ -97,9 +114,10 @@ final class FrayJdk {
             command.add("-XX:TieredStopAtLevel=1");
         }
         command.addAll(List.of("-cp", directory + File.pathSeparator + CLASS_PATH, Explorer.class.getName()));
-        for (Object argument : List.of(scenario, firstSeed, schedulesMax, secondsMax, directory)) {
+        for (Object argument : List.of(firstSeed, schedulesMax, secondsMax, directory)) {
             command.add(argument.toString());
         }
+        scenarios.forEach(scenario -> command.add(scenario.name()));
         return run(command, directory, secondsMax + START_SECONDS);
     }
 

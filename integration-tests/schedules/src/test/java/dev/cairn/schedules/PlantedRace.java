@@ -187,7 +187,9 @@ enum PlantedRace {
             "keys left|held after the TTL",
             new Edit(Sources.CLIENT + "Connection.java", "thread.execute(() -> closed = true);", ""),
             new Edit(
-                    Sources.CLIENT + "Connection.java", "thread.stop();", "closed = true; abortAll(); thread.stop();")),
+                    Sources.CLIENT + "Connection.java",
+                    "thread.stop();",
+                    "closed = true; endAll(Activity::abort); thread.stop();")),
     /** A caller looks whether the client thread runs before it queues its task. */
     TASK_AFTER_STOP(
             Scenario.CLIENT,
@@ -258,18 +260,23 @@ enum PlantedRace {
         this.edits = List.of(edits);
     }
 
-    /** Writes the edited classes to the directory. */
-    void compileTo(Path directory) throws IOException {
-        List<String> arguments = new ArrayList<>(List.of("-proc:none", "--release", "17", "-d", directory.toString()));
-        for (Edit edit : edits) {
-            Path copy = directory.resolve(Path.of(edit.file()).getFileName());
-            if (!Files.exists(copy)) {
-                Files.copy(Sources.ROOT.resolve(edit.file()), copy);
-                arguments.add(copy.toString());
+    /** Writes the classes with the edits of all these races to the directory. */
+    static void compile(List<PlantedRace> races, Path directory) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", directory.toString()));
+        for (PlantedRace race : races) {
+            for (Edit edit : race.edits) {
+                Path copy = directory.resolve(edit.file());
+                if (!Files.exists(copy)) {
+                    Files.createDirectories(copy.getParent());
+                    Files.copy(Sources.ROOT.resolve(edit.file()), copy);
+                    arguments.add(copy.toString());
+                }
+                String source = Files.readString(copy);
+                assertThat(source)
+                        .as("the place of %s in %s", race, edit.file())
+                        .containsOnlyOnce(edit.original());
+                Files.writeString(copy, source.replace(edit.original(), edit.planted()));
             }
-            String source = Files.readString(copy);
-            assertThat(source).as("the place of %s in %s", this, edit.file()).containsOnlyOnce(edit.original());
-            Files.writeString(copy, source.replace(edit.original(), edit.planted()));
         }
         ByteArrayOutputStream errors = new ByteArrayOutputStream();
         int status = ToolProvider.getSystemJavaCompiler().run(null, errors, errors, arguments.toArray(String[]::new));
