@@ -1,8 +1,9 @@
 package dev.cairn.simulation;
 
 import dev.cairn.testing.Seed;
-import java.util.Random;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import java.util.List;
+import java.util.LongSummaryStatistics;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -14,14 +15,12 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>Method: {@link HistoryRun}.
  */
 class HistoriesTest {
-    private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120) / 4;
+    private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("cairn.sim.seconds", 120) / 4);
 
     @ParameterizedTest
     @EnumSource
     void shouldStopTheMembersThatDiffer(HistoryRun.Kind kind) {
-        for (long seed : Seed.isGiven() ? new long[] {Seed.choose()} : new long[] {1, 2, 3}) {
-            run(kind, seed);
-        }
+        Seed.of(List.of(1L, 2L, 3L), 0).forEach(seed -> run(kind, seed));
     }
 
     @ParameterizedTest
@@ -29,21 +28,14 @@ class HistoriesTest {
     @Tag("long")
     @Tag("simulation")
     void shouldDoSoWithFreshSeeds(HistoryRun.Kind kind) {
-        long nanos = TimeUnit.SECONDS.toNanos(Seed.isGiven() ? 0 : SECONDS) / HistoryRun.Kind.values().length;
-        Random fresh = new Random(Seed.choose());
-        long longest = 0;
-        int runs = 0;
-        for (long end = System.nanoTime() + nanos; System.nanoTime() < end; runs++) {
-            longest = Math.max(longest, run(kind, fresh.nextLong()));
-        }
-        System.out.println(kind + ": " + runs + " runs, stopped after at most " + longest / 1_000_000 + " ms");
+        LongSummaryStatistics stops = Seed.during(TIME.dividedBy(HistoryRun.Kind.values().length), 1)
+                .map(seed -> run(kind, seed))
+                .summaryStatistics();
+        System.out.println(
+                kind + ": " + stops.getCount() + " runs, stopped after at most " + stops.getMax() / 1_000_000 + " ms");
     }
 
     private static long run(HistoryRun.Kind kind, long seed) {
-        try {
-            return new HistoryRun(seed).run(kind);
-        } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
-        }
+        return Seed.run(seed, _ -> new HistoryRun(seed).run(kind));
     }
 }

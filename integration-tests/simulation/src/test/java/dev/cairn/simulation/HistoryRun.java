@@ -1,7 +1,5 @@
 package dev.cairn.simulation;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.history.DivergedException;
@@ -100,6 +98,11 @@ final class HistoryRun {
         Collections.shuffle(machines, new Random(seed));
     }
 
+    /** The seed chooses the kind. */
+    long run() {
+        return run(Kind.values()[random.split().nextInt(Kind.values().length)]);
+    }
+
     /** Returns how long the members that differ took to stop; 0 if none has to. */
     long run(Kind kind) {
         try {
@@ -179,7 +182,7 @@ final class HistoryRun {
         await("the start", () -> old.process() != null);
         SimProcess returned = process(old);
         long took = awaitEnd(returned, scheduler.now());
-        assertThat(returned.published()).isNotDone();
+        check(!returned.published().isDone(), "a member that differs has begun to serve");
         expectOutOrRepaired(old);
         return took;
     }
@@ -226,9 +229,9 @@ final class HistoryRun {
         List<SimProcess> first = machines.stream().map(HistoryRun::process).toList();
         write(5);
         runFor(3 * SECOND);
-        assertThat(first).allMatch(SimProcess::isAlive);
+        check(first.stream().allMatch(SimProcess::isAlive), "a member of one backup has stopped");
         expectAgreement(machines);
-        assertThat(machines).noneMatch(SimMember::hasPausedForRepair);
+        check(machines.stream().noneMatch(SimMember::hasPausedForRepair), "a member of one backup was repaired");
         return 0;
     }
 
@@ -254,10 +257,8 @@ final class HistoryRun {
         }
         runFor(15 * SECOND);
         for (SimMember machine : machines) {
-            assertThat(machine.serves() || machine.hasPausedForRepair()).isFalse();
-            assertThat(process(machine).history().peers())
-                    .hasSize(machines.size() - 1)
-                    .allMatch(PeerState::forked);
+            expectOut(machine);
+            expectForkedPeers(machine, machines.size() - 1);
         }
         return 0;
     }
@@ -287,18 +288,25 @@ final class HistoryRun {
             await("the start", () -> machine.process() != null);
             SimProcess returned = process(machine);
             longest = Math.max(longest, awaitEnd(returned, scheduler.now()));
-            assertThat(returned.published()).isNotDone();
+            check(!returned.published().isDone(), "a member that differs has begun to serve");
         }
         awaitService(majority);
         runFor(10 * SECOND);
-        assertThat(minority).noneMatch(machine -> machine.serves() || machine.hasPausedForRepair());
+        minority.forEach(HistoryRun::expectOut);
         expectAgreement(majority);
-        for (SimMember machine : majority) {
-            assertThat(process(machine).history().peers())
-                    .filteredOn(PeerState::forked)
-                    .hasSize(minority.size());
-        }
+        majority.forEach(machine -> expectForkedPeers(machine, minority.size()));
         return longest;
+    }
+
+    private static void expectOut(SimMember machine) {
+        check(!machine.serves() && !machine.hasPausedForRepair(), machine + " serves or was repaired");
+    }
+
+    private static void expectForkedPeers(SimMember machine, int expected) {
+        long forked = process(machine).history().peers().stream()
+                .filter(PeerState::forked)
+                .count();
+        check(forked == expected, machine + " knows of " + forked + " forked peers instead of " + expected);
     }
 
     private void expectOutOrRepaired(SimMember stopped) {
@@ -307,7 +315,7 @@ final class HistoryRun {
             expectAgreement(machines);
         } else {
             for (long end = scheduler.now() + 10 * SECOND; scheduler.now() < end; runFor(STEP)) {
-                assertThat(stopped.serves()).as("serves after a restart").isFalse();
+                check(!stopped.serves(), "a member that differs serves after a restart");
             }
             expectAgreement(
                     machines.stream().filter(machine -> machine != stopped).toList());
@@ -318,17 +326,20 @@ final class HistoryRun {
         awaitService(serving);
         write(1);
         runFor(SECOND);
-        assertThat(serving.stream()
-                        .map(machine -> process(machine).store.stateHash())
-                        .distinct())
-                .hasSize(1);
+        long hashes = serving.stream()
+                .map(machine -> process(machine).store.stateHash())
+                .distinct()
+                .count();
+        check(hashes == 1, "the members that serve have " + hashes + " different states");
     }
 
     private long awaitEnd(SimProcess process, long since) {
         await("the end of " + process.member(), () -> !process.isAlive());
-        assertThat(process.failure.getNow(null)).isInstanceOfAny(DivergedException.class, LostLogException.class);
-        assertThat(scheduler.now() - since).as("nanoseconds until the end").isLessThan(STOP_NANOS);
-        return scheduler.now() - since;
+        Throwable failure = process.failure.getNow(null);
+        check(failure instanceof DivergedException || failure instanceof LostLogException, "the end is " + failure);
+        long took = scheduler.now() - since;
+        check(took < STOP_NANOS, "the end has taken " + took + " ns");
+        return took;
     }
 
     private void write(int times) {
@@ -336,7 +347,7 @@ final class HistoryRun {
             int before = written;
             // A change of the leader may drop a proposal.
             for (int attempt = 0; written == before; attempt++) {
-                assertThat(attempt).as("attempts to write").isLessThan(30);
+                check(attempt < 30, "no write in 30 attempts");
                 propose(() -> written++);
                 for (long end = scheduler.now() + SECOND; written == before && scheduler.now() < end; ) {
                     runFor(STEP);
@@ -365,6 +376,12 @@ final class HistoryRun {
             if (scheduler.now() > end) {
                 throw new AssertionError("liveness: waited in vain for " + what);
             }
+        }
+    }
+
+    private static void check(boolean condition, String violation) {
+        if (!condition) {
+            throw new AssertionError("history: " + violation);
         }
     }
 

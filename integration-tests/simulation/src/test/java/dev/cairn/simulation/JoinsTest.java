@@ -3,12 +3,11 @@ package dev.cairn.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.testing.Seed;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 class JoinsTest {
     /** A quarter of the time of {@link SimulationTest}. */
-    private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120) / 4;
+    private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("cairn.sim.seconds", 120) / 4);
 
     private static final int FIXED = 4;
 
@@ -28,7 +27,7 @@ class JoinsTest {
     private static final int FIXED_MAX = 40;
 
     /** Fewer runs say too little about the share that needs a person. */
-    private static final int FRESH_RUNS_LEAST = 60;
+    private static final int FRESH_RUNS_LEAST = 300;
 
     @Test
     void shouldKeepOneClusterWhileItsSizeChanges() {
@@ -54,14 +53,10 @@ class JoinsTest {
     @Tag("long")
     @Tag("simulation")
     void shouldDoSoWithFreshSeeds() {
+        List<Simulation.Outcome> outcomes =
+                Seed.during(TIME, FRESH_RUNS_LEAST).mapToObj(JoinsTest::run).toList();
         if (Seed.isGiven()) {
             return;
-        }
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        Random fresh = new Random(Seed.choose());
-        List<Simulation.Outcome> outcomes = new ArrayList<>();
-        while (System.nanoTime() < end || outcomes.size() < FRESH_RUNS_LEAST) {
-            outcomes.add(run(fresh.nextLong()));
         }
         Map<Operator.Remedy, Integer> remedies = new TreeMap<>();
         outcomes.stream()
@@ -72,18 +67,14 @@ class JoinsTest {
         System.out.println("simulated " + outcomes.size() + " clusters: " + quorumLost
                 + " lost their quorum, and these needed a person: " + remedies);
         assertThat(outcomes).anyMatch(outcome -> outcome.joins().losses() > 0);
+        // About 4 % do. The rest is room for chance.
         assertThat(outcomes)
                 .filteredOn(outcome ->
                         outcome.quorumLost() || !outcome.joins().remedies().isEmpty())
-                .hasSizeLessThan(outcomes.size() / 4);
+                .hasSizeLessThan(outcomes.size() / 8);
     }
 
     private static Simulation.Outcome run(long seed) {
-        Simulation simulation = new Simulation(seed, PlantedBug.NONE, Simulation.Scenario.JOINS);
-        try {
-            return simulation.run(1);
-        } catch (AssertionError | RuntimeException e) {
-            throw simulation.explain(e, JoinsTest.class);
-        }
+        return Seed.run(seed, _ -> new Simulation(seed, PlantedBug.NONE, Scenario.JOINS).run(1));
     }
 }

@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.testing.Seed;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -19,11 +18,14 @@ import org.junit.jupiter.api.Test;
  */
 class LossesTest {
     /** A quarter of the time of {@link SimulationTest}. */
-    private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120) / 4;
+    private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("cairn.sim.seconds", 120) / 4);
 
     private static final int FIXED = 12;
     private static final int SEEDS_MAX = 100;
     private static final int ROUNDS = 1;
+
+    /** Fewer runs say too little about the number of repairs. */
+    private static final int FRESH_RUNS_LEAST = 60;
 
     @Test
     void shouldKeepAllWritesAndRepairAllMembers() {
@@ -39,9 +41,8 @@ class LossesTest {
         for (long seed = FIXED + 1;
                 seed <= SEEDS_MAX && outcomes.stream().noneMatch(Simulation.Outcome::quorumLost);
                 seed++) {
-            Simulation simulation = simulation(seed);
-            if (simulation.mayLoseQuorum()) {
-                outcomes.add(run(simulation));
+            if (simulation(seed).mayLoseQuorum()) {
+                outcomes.add(run(seed));
             }
         }
         assertThat(outcomes).flatMap(Simulation.Outcome::inflicted).contains(DiskFaults.Kind.values());
@@ -55,37 +56,26 @@ class LossesTest {
     @Tag("long")
     @Tag("simulation")
     void shouldDoSoWithFreshSeeds() {
+        List<Simulation.Outcome> outcomes =
+                Seed.during(TIME, FRESH_RUNS_LEAST).mapToObj(LossesTest::run).toList();
         if (Seed.isGiven()) {
             return;
         }
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        Random fresh = new Random(Seed.choose());
-        int runs = 0;
-        long losses = 0;
-        long replaced = 0;
-        while (System.nanoTime() < end) {
-            Simulation.Outcome outcome = run(fresh.nextLong());
-            losses += outcome.inflicted().size();
-            replaced += outcome.replaced();
-            runs++;
-        }
+        int runs = outcomes.size();
+        long losses = outcomes.stream()
+                .mapToLong(outcome -> outcome.inflicted().size())
+                .sum();
+        long replaced =
+                outcomes.stream().mapToLong(Simulation.Outcome::replaced).sum();
         System.out.println("simulated " + runs + " clusters: " + losses + " losses, " + replaced + " members replaced");
         assertThat(replaced).isGreaterThan(runs / 2);
     }
 
     private static Simulation.Outcome run(long seed) {
-        return run(simulation(seed));
+        return Seed.run(seed, _ -> simulation(seed).run(ROUNDS));
     }
 
     private static Simulation simulation(long seed) {
-        return new Simulation(seed, PlantedBug.NONE, Simulation.Scenario.LOSSES);
-    }
-
-    private static Simulation.Outcome run(Simulation simulation) {
-        try {
-            return simulation.run(ROUNDS);
-        } catch (AssertionError | RuntimeException e) {
-            throw simulation.explain(e, LossesTest.class);
-        }
+        return new Simulation(seed, PlantedBug.NONE, Scenario.LOSSES);
     }
 }

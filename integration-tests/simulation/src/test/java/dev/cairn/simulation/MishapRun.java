@@ -75,7 +75,7 @@ final class MishapRun {
      * @param outageSeconds for how long none has done so
      * @param replaced the machines whose member has another ID at the end
      */
-    record Outcome(List<Mishap> mishaps, boolean kept, int serving, int outageSeconds, long replaced) {}
+    record Outcome(List<Mishap> mishaps, boolean kept, int serving, int outageSeconds, long replaced, long digest) {}
 
     /**
      * Returns the outcome with the flag.
@@ -95,7 +95,7 @@ final class MishapRun {
             // No machine has stopped and no peer was asked, so this is one more run without the flag.
             return with;
         }
-        Outcome without = new Outcome(with.mishaps(), true, repairing.machines.size(), 0, 0);
+        Outcome without = new Outcome(with.mishaps(), true, repairing.machines.size(), 0, 0, 0);
         for (int schedule = 0; repairing.worse(with, without) != null; schedule++) {
             if (schedule == SCHEDULES) {
                 throw new AssertionError("worse with the flag: " + repairing.worse(with, without) + ", seed " + seed
@@ -212,7 +212,7 @@ final class MishapRun {
                 .count();
         boolean kept = machines.stream().anyMatch(machine -> machine.volume().inspect(MishapRun::isRight));
         IdleMemory.check(machines, scheduler);
-        return new Outcome(mishaps, kept, serving.size(), outageSeconds, replaced);
+        return new Outcome(mishaps, kept, serving.size(), outageSeconds, replaced, scheduler.digest());
     }
 
     private long memberships() {

@@ -3,9 +3,8 @@ package dev.cairn.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.testing.Seed;
+import java.time.Duration;
 import java.util.List;
-import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,12 +15,12 @@ import org.junit.jupiter.api.Test;
  * <p>Method: {@link MishapRun}, with the same options as {@link SimulationTest}.
  */
 class MishapsTest {
-    private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120) / 4;
+    private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("cairn.sim.seconds", 120) / 4);
 
     @Test
     void shouldNeverEndWorseWithTheFlag() {
         if (Seed.isGiven()) {
-            System.out.println(MishapRun.compare(Seed.choose(), PlantedBug.NONE));
+            System.out.println(run(Seed.choose()));
             return;
         }
         // These have failed: a restored member beside an empty cluster, an older copy that a quorum needs, a late
@@ -38,7 +37,7 @@ class MishapsTest {
                 6588766981577134173L,
                 2825890641972526810L);
         List<MishapRun.Outcome> outcomes = LongStream.concat(LongStream.rangeClosed(1, 8), found)
-                .mapToObj(seed -> MishapRun.compare(seed, PlantedBug.NONE))
+                .mapToObj(MishapsTest::run)
                 .toList();
         assertThat(outcomes).anyMatch(outcome -> outcome.replaced() > 0 && outcome.serving() >= 3);
     }
@@ -47,10 +46,10 @@ class MishapsTest {
     @Tag("long")
     @Tag("simulation")
     void shouldDoSoWithFreshSeeds() {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Seed.isGiven() ? 0 : SECONDS);
-        Random fresh = new Random(Seed.choose());
-        while (System.nanoTime() < end) {
-            MishapRun.compare(fresh.nextLong(), PlantedBug.NONE);
-        }
+        Seed.during(TIME, 1).forEach(MishapsTest::run);
+    }
+
+    private static MishapRun.Outcome run(long seed) {
+        return Seed.run(seed, _ -> MishapRun.compare(seed, PlantedBug.NONE));
     }
 }

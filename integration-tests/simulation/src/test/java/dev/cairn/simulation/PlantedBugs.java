@@ -400,20 +400,18 @@ enum PlantedBugs {
     }
 
     /** Bugs of Raft depend on elections rather than on time. The bugs after the one of leases need losses. */
-    Simulation.Scenario scenario() {
+    Scenario scenario() {
         if (compareTo(BOOTSTRAPS_ON_SILENCE) >= 0) {
-            return Simulation.Scenario.JOINS;
+            return Scenario.JOINS;
         }
         if (compareTo(SERVED_DIRECTORY_REPLACED) >= 0) {
-            return Simulation.Scenario.MISHAPS;
+            return Scenario.MISHAPS;
         }
         if (this == REPLACED_ENTRY_READ_BACK) {
-            return Simulation.Scenario.RETURNS;
+            return Scenario.RETURNS;
         }
         int order = compareTo(LEASE_ENDED_BY_DEPOSED_LEADER);
-        return order < 0
-                ? Simulation.Scenario.STORM
-                : order == 0 ? Simulation.Scenario.ANY : Simulation.Scenario.LOSSES;
+        return order < 0 ? Scenario.STORM : order == 0 ? Scenario.ANY : Scenario.LOSSES;
     }
 
     /**

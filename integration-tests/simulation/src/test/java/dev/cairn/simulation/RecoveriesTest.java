@@ -5,11 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cairn.simulation.RecoveryRun.Absence;
 import dev.cairn.simulation.RecoveryRun.Outcome;
 import dev.cairn.testing.Seed;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -19,13 +18,13 @@ import org.junit.jupiter.api.Test;
  * <p>Method: {@link RecoveryRun}, with the same options as {@link SimulationTest}.
  */
 class RecoveriesTest {
-    private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120) / 20;
+    private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("cairn.sim.seconds", 120) / 20);
     private static final int SEEDS_MAX = 200;
 
     @Test
     void shouldLetExactlyOneSideGoOn() {
         if (Seed.isGiven()) {
-            System.out.println(new RecoveryRun(Seed.choose()).run());
+            System.out.println(run(Seed.choose()));
             return;
         }
         Set<Outcome> missing = new HashSet<>();
@@ -35,7 +34,7 @@ class RecoveriesTest {
             }
         }
         for (long seed = 1; seed <= SEEDS_MAX && !missing.isEmpty(); seed++) {
-            missing.remove(new RecoveryRun(seed).run());
+            missing.remove(run(seed));
         }
         assertThat(missing).isEmpty();
     }
@@ -44,12 +43,12 @@ class RecoveriesTest {
     @Tag("long")
     @Tag("simulation")
     void shouldDoSoWithFreshSeeds() {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Seed.isGiven() ? 0 : SECONDS);
-        Random fresh = new Random(Seed.choose());
-        int runs = 0;
-        for (; System.nanoTime() < end; runs++) {
-            new RecoveryRun(fresh.nextLong()).run();
-        }
-        System.out.println("simulated " + runs + " recoveries from fresh seeds");
+        List<Outcome> outcomes =
+                Seed.during(TIME, 1).mapToObj(RecoveriesTest::run).toList();
+        System.out.println("simulated " + outcomes.size() + " recoveries from fresh seeds");
+    }
+
+    private static Outcome run(long seed) {
+        return Seed.run(seed, _ -> new RecoveryRun(seed).run());
     }
 }

@@ -1,5 +1,6 @@
 package dev.cairn.simulation;
 
+import dev.cairn.testing.FailedSeeds;
 import dev.cairn.testing.Seed;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs fresh seeds of all scenarios, without JUnit. The seconds are CPU time, so a busy machine does not shorten the
- * search.
+ * search. Each failure that is not planted is appended to {@link FailedSeeds}.
  *
  * <pre>
  * Search SECONDS          stops at the first failure, with exit code 1
@@ -33,22 +34,9 @@ public final class Search {
         System.exit(passed ? 0 : 1);
     }
 
-    /** The seed also chooses the scenario. */
-    private static Simulation.Scenario scenario(long seed) {
-        return switch ((int) (seed % 16)) {
-            case 1 -> Simulation.Scenario.LOSSES;
-            case 2 -> Simulation.Scenario.MISHAPS;
-            case 3, 5 -> Simulation.Scenario.JOINS;
-            default -> Simulation.Scenario.of(seed);
-        };
-    }
-
-    static void run(long seed, PlantedBug bug, Simulation.Scenario scenario, int rounds) {
-        if (scenario == Simulation.Scenario.MISHAPS) {
-            MishapRun.compare(seed, bug);
-        } else {
-            new Simulation(seed, bug, scenario).run(rounds);
-        }
+    /** Runs the scenario that the seed chooses, and returns its outcome. */
+    static Object run(long seed, PlantedBug bug) {
+        return Scenario.of(seed).run(seed, bug, rounds(seed));
     }
 
     /** Faults find more than the rest after them, so few runs have a second round. */
@@ -58,7 +46,10 @@ public final class Search {
 
     private static boolean search(long seconds, String choice) {
         PlantedBugs planted = named(PlantedBugs.values(), choice);
-        Simulation.Scenario only = planted == null ? named(Simulation.Scenario.values(), choice) : planted.scenario();
+        Scenario only = planted == null ? named(Scenario.values(), choice) : planted.scenario();
+        if (only == null && !choice.isEmpty() && !choice.equals("all")) {
+            throw new IllegalArgumentException(choice + " is neither a scenario nor a planted bug");
+        }
         boolean goesOn = planted == null && !choice.isEmpty();
         SplittableRandom fresh = new SplittableRandom(Seed.choose());
         long start = cpuNanos();
@@ -66,12 +57,12 @@ public final class Search {
         int failures = 0;
         while (cpuNanos() - start < TimeUnit.SECONDS.toNanos(seconds) && (goesOn || failures == 0)) {
             long seed = fresh.nextLong(1L << 48);
-            if (only != null && only != scenario(seed)) {
+            if (only != null && only != Scenario.of(seed)) {
                 continue;
             }
             runs++;
             try {
-                run(seed, planted == null ? PlantedBug.NONE : planted.bug(), scenario(seed), rounds(seed));
+                run(seed, planted == null ? PlantedBug.NONE : planted.bug());
             } catch (AssertionError | RuntimeException e) {
                 if (planted != null && !planted.isFoundBy(reason(e))) {
                     continue;
@@ -80,10 +71,18 @@ public final class Search {
                 System.out.printf(
                         "FAILED seed %d, run %d, after %.1f s: %s%n",
                         seed, runs, (cpuNanos() - start) / 1e9, reason(e));
+                if (planted == null) {
+                    record(seed, e);
+                }
             }
         }
         System.out.println(runs + " runs, " + failures + " failed");
         return failures == 0;
+    }
+
+    private static void record(long seed, Throwable failure) {
+        String command = ".ci/test simulation.SearchTest " + Seed.replay(seed);
+        FailedSeeds.ofCheckout().append("Search " + Scenario.of(seed), seed, command, reason(failure));
     }
 
     /** A simulation runs on the thread of its caller. */
@@ -99,17 +98,10 @@ public final class Search {
     }
 
     private static boolean repeat(long seed) {
-        if (scenario(seed) == Simulation.Scenario.MISHAPS) {
-            System.out.println(MishapRun.compare(seed, PlantedBug.NONE));
-            return true;
-        }
-        Simulation simulation = new Simulation(seed, PlantedBug.NONE, scenario(seed));
-        System.out.println(simulation);
         try {
-            System.out.println(simulation.run(rounds(seed)));
+            System.out.println(Scenario.of(seed) + ": " + run(seed, PlantedBug.NONE));
             return true;
         } catch (AssertionError | RuntimeException e) {
-            System.out.println(simulation.trace());
             e.printStackTrace(System.out);
             return false;
         }

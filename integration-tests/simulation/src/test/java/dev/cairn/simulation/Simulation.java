@@ -98,35 +98,8 @@ final class Simulation {
     /** Too many members are damaged or removed for the cluster to go on. */
     private boolean quorumLost;
 
-    /** The kind of a run. */
-    enum Scenario {
-        ANY,
-        /** Elections occur all the time. */
-        STORM,
-        /** The voters change quickly, while members fall behind and tear their writes. */
-        CHANGES,
-        /** Deposed leaders lead again, and serve followers from their files: see {@link ReturningLeaders}. */
-        RETURNS,
-        /** Members lose their data, and repair themselves. */
-        LOSSES,
-        /** Members have {@code --auto-join}, and their number changes: see {@link JoinFaults}. */
-        JOINS,
-        /** Two faults or slips of an operator: a {@link MishapRun}, in place of this class. */
-        MISHAPS;
-
-        /** A scenario without losses. */
-        static Scenario of(long seed) {
-            return switch (Math.floorMod(seed, 8)) {
-                case 0, 4 -> STORM;
-                case 6 -> CHANGES;
-                case 7 -> RETURNS;
-                default -> ANY;
-            };
-        }
-    }
-
     Simulation(long seed) {
-        this(seed, PlantedBug.NONE, Scenario.of(seed));
+        this(seed, PlantedBug.NONE, Scenario.withoutLosses(seed));
     }
 
     Simulation(long seed, PlantedBug bug, Scenario scenario) {
@@ -255,7 +228,7 @@ final class Simulation {
     }
 
     /** The limits, the last events and the state of the members, for the explanation of a failure. */
-    String trace() {
+    private String trace() {
         StringBuilder text = new StringBuilder();
         members.values()
                 .forEach(member ->
@@ -270,16 +243,6 @@ final class Simulation {
                     .append(process != null ? process.raftStatus() : main != null ? main.waitingFor() : "down");
         }
         return text.toString();
-    }
-
-    /** Adds to a failure of this run what has happened, and how to repeat it. */
-    AssertionError explain(Throwable failure, Class<?> test) {
-        return new AssertionError(
-                this + " failed: " + failure.getMessage() + "\nthe end of what happened:\n" + trace()
-                        + "\nrun again: ./mvnw test -pl integration-tests/simulation -am"
-                        + " -Dsurefire.failIfNoSpecifiedTests=false -Dtest=" + test.getSimpleName() + " -Dcairn.seed="
-                        + seed,
-                failure);
     }
 
     List<SimMember> members() {
@@ -385,6 +348,14 @@ final class Simulation {
     }
 
     Outcome run(int rounds) {
+        try {
+            return runRounds(rounds);
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(e.getMessage() + "\n" + this + "\nthe end of what happened:\n" + trace(), e);
+        }
+    }
+
+    private Outcome runRounds(int rounds) {
         members.values().forEach(SimMember::start);
         if (joinFaults != null) {
             joinFaults.install();

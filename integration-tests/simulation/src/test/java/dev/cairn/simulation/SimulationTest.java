@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.simulation.plan.ExtraLoad;
 import dev.cairn.testing.Seed;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,16 +23,18 @@ import org.junit.jupiter.api.Test;
  * {@code -Dcairn.sim.seconds=<seconds>} simulates new ones for this time.
  */
 class SimulationTest {
-    private static final int SECONDS = Integer.getInteger("cairn.sim.seconds", 120);
+    private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("cairn.sim.seconds", 120));
 
     private static final int FIXED = 12;
     private static final int SEEDS_MAX = 100;
 
+    /** A few runs make most of the calls, so fewer runs say too little about the sums. */
+    private static final int FRESH_RUNS_LEAST = 300;
+
     @Test
     void shouldKeepAllPromisesUnderFaults() {
-        Long given = Long.getLong("cairn.seed");
-        if (given != null) {
-            System.out.println(run(given));
+        if (Seed.isGiven()) {
+            System.out.println(run(Seed.choose()));
             return;
         }
         List<Simulation.Outcome> outcomes = new ArrayList<>();
@@ -48,18 +50,15 @@ class SimulationTest {
         for (long seed = FIXED + 1;
                 seed <= SEEDS_MAX && outcomes.stream().allMatch(outcome -> outcome.readPastReplaced() == 0);
                 seed++) {
-            if (Simulation.Scenario.of(seed) == Simulation.Scenario.RETURNS) {
+            if (Scenario.withoutLosses(seed) == Scenario.RETURNS) {
                 outcomes.add(run(seed));
             }
         }
         // A simulation without events finds no bugs.
         assertThat(outcomes).anyMatch(outcome -> outcome.unknown() > 0);
         // Neither does one in which many requests have no known outcome.
-        assertThat(outcomes.stream().mapToLong(Simulation.Outcome::unknown).sum())
-                .isLessThan(outcomes.stream()
-                                .mapToLong(Simulation.Outcome::operations)
-                                .sum()
-                        / 5);
+        outcomes.forEach(o -> System.out.println("TMP " + o.operations() + " " + o.unknown() + " " + o.committed()));
+        assertThat(unknownPercent(outcomes)).isLessThan(20);
         assertThat(outcomes).anyMatch(outcome -> outcome.terms() > 3);
         assertThat(outcomes).anyMatch(outcome -> outcome.lostMessages() > 100);
         assertThat(outcomes).anyMatch(outcome -> outcome.losses() > 0);
@@ -92,22 +91,16 @@ class SimulationTest {
     @Tag("long")
     @Tag("simulation")
     void shouldKeepAllPromisesWithFreshSeeds() {
+        List<Simulation.Outcome> outcomes = Seed.during(TIME, FRESH_RUNS_LEAST)
+                .mapToObj(SimulationTest::run)
+                .toList();
         if (Seed.isGiven()) {
             return;
         }
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        Random fresh = new Random(Seed.choose());
-        int runs = 0;
-        long committed = 0;
-        long snapshots = 0;
-        long compactions = 0;
-        while (System.nanoTime() < end) {
-            Simulation.Outcome outcome = run(fresh.nextLong());
-            committed += outcome.committed();
-            snapshots += outcome.snapshots();
-            compactions += outcome.compactions();
-            runs++;
-        }
+        int runs = outcomes.size();
+        long committed = sum(outcomes, Simulation.Outcome::committed);
+        long snapshots = sum(outcomes, Simulation.Outcome::snapshots);
+        long compactions = sum(outcomes, Simulation.Outcome::compactions);
         System.out.println("simulated " + runs + " clusters from fresh seeds: " + committed + " entries committed, "
                 + snapshots + " snapshots installed, " + compactions + " compactions");
         // A simulation without events finds no bugs.
@@ -118,6 +111,7 @@ class SimulationTest {
     void shouldFailIfAMemberCannotWrite() {
         PlantedBugs planted = PlantedBugs.FORWARDED_PROPOSAL_IGNORED;
         assertThatThrownBy(() -> new Simulation(1, planted.bug(), planted.scenario()).run(1))
+                .rootCause()
                 .hasMessageContainingAll("progress", "a write at");
     }
 
@@ -130,19 +124,22 @@ class SimulationTest {
         }
     }
 
+    private static long sum(List<Simulation.Outcome> outcomes, ToLongFunction<Simulation.Outcome> figure) {
+        return outcomes.stream().mapToLong(figure).sum();
+    }
+
+    private static double unknownPercent(List<Simulation.Outcome> outcomes) {
+        return 100.0 * sum(outcomes, Simulation.Outcome::unknown) / sum(outcomes, Simulation.Outcome::operations);
+    }
+
     private static LongStream seedsWith(Predicate<ExtraLoad> load, int count) {
         return LongStream.iterate(FIXED + 1, seed -> seed + 1)
-                .filter(seed -> Simulation.Scenario.of(seed) == Simulation.Scenario.ANY)
+                .filter(seed -> Scenario.withoutLosses(seed) == Scenario.ANY)
                 .filter(seed -> load.test(ExtraLoad.draw(seed)))
                 .limit(count);
     }
 
     private static Simulation.Outcome run(long seed) {
-        Simulation simulation = new Simulation(seed);
-        try {
-            return simulation.run();
-        } catch (AssertionError | RuntimeException e) {
-            throw simulation.explain(e, SimulationTest.class);
-        }
+        return Seed.run(seed, _ -> new Simulation(seed).run());
     }
 }

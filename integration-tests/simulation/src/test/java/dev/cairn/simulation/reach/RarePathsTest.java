@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs fresh seeds under JaCoCo, and fails if they no longer reach a line of {@code rare-paths.tsv}. A search that has
- * lost its way to a path passes, and would otherwise go unnoticed.
+ * lost its way to a path passes, and would otherwise go unnoticed. The search itself records a seed that fails.
  */
 class RarePathsTest {
     private static final int SECONDS = Integer.getInteger("cairn.reach.seconds", 300);
@@ -104,7 +104,7 @@ class RarePathsTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-javaagent:" + agent + "=destfile=" + executed
                                 + ",includes=dev.cairn.*,excludes=dev.cairn.proto.*",
-                        Seed.replay(seed),
+                        "-Dcairn.seeds=" + seed,
                         "-cp",
                         System.getProperty("java.class.path"),
                         Search.class.getName(),
