@@ -6,6 +6,8 @@ import dev.cairn.raft.ClusterSimulation.Pace;
 import dev.cairn.testing.Seed;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,19 +32,24 @@ class ClusterSimulationTest {
     @ParameterizedTest
     @EnumSource
     void shouldKeepRaftsInvariantsUnderFaults(Pace pace) {
-        if (Seed.isGiven()) {
-            run(Seed.choose(), pace);
-            return;
-        }
-        FOUND.forEach(seed -> run(seed, pace));
-        // Half of the seeds are the same in every run, the other half depend on cairn.seeds.
-        for (long seed = 1; seed <= SEEDS / 2; seed++) {
-            run(seed, pace);
-        }
+        List<Long> fixed = Stream.concat(
+                        FOUND.stream(), LongStream.rangeClosed(1, SEEDS / 2).boxed())
+                .toList();
+        Seed.of(fixed, 0).forEach(seed -> run(seed, pace));
+    }
+
+    /** This half of the seeds depends on {@code cairn.seeds}. */
+    @ParameterizedTest
+    @EnumSource
+    @Tag("generated")
+    void shouldDoSoWithDrawnSeeds(Pace pace) {
         long committed =
                 Seed.of(List.of(), SEEDS / 2).map(seed -> run(seed, pace)).sum();
-        // A simulation in which nothing is committed finds no errors.
-        assertThat(committed).isGreaterThan(pace == Pace.EVEN ? SEEDS : 10L * SEEDS);
+        if (Seed.isGiven()) {
+            return;
+        }
+        // A simulation in which little is committed finds no errors. The runs commit more than twice this.
+        assertThat(committed).isGreaterThan(10L * SEEDS);
     }
 
     @Test

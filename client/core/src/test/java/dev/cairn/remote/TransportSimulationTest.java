@@ -25,6 +25,7 @@ class TransportSimulationTest {
 
     @Test
     @Tag("slow")
+    @Tag("generated")
     void shouldStaySafeAndComeBack() {
         Seed.forEach(60, random -> new TransportSimulation(random).run());
     }

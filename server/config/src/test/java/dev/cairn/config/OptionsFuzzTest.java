@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * repeats it, {@code -Dcairn.fuzz.seconds=N} runs longer.
  */
 @Timeout(7200)
+@Tag("generated")
 class OptionsFuzzTest {
     private static final int CASES = 1_000;
     private static final long SECONDS = Long.getLong("cairn.fuzz.seconds", 0);
@@ -149,6 +151,8 @@ class OptionsFuzzTest {
             }
             String text = random.nextBoolean() ? yaml.toString() : damaged(yaml.toString());
             try {
+                // Truncating a file that has content makes ext4 write the new content to the disk at once.
+                Files.deleteIfExists(file);
                 Files.write(
                         file, text.getBytes(random.nextInt(4) == 0 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8));
             } catch (IOException e) {

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
  * longer.
  */
 @Timeout(3600)
+@Tag("generated")
 class GatewayFuzzTest {
     private static final int ROUNDS = 20_000;
     private static final long FUZZ_SECONDS = Long.getLong("cairn.fuzz.seconds", 0);
