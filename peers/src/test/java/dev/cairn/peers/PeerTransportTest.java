@@ -123,8 +123,8 @@ class PeerTransportTest {
 
     @Test
     void shouldStayConnectedWithoutMessages() throws InterruptedException {
-        try (TestMember a = new TestMember(A);
-                TestMember b = new TestMember(B)) {
+        try (TestMember a = TestMember.impatient(A);
+                TestMember b = TestMember.impatient(B)) {
             connect(a, b);
             // Only link heartbeats keep the streams open; the test must wait longer than the read timeout.
             Thread.sleep(2 * TestMember.READ_TIMEOUT.toMillis());
@@ -256,8 +256,8 @@ class PeerTransportTest {
 
     @Test
     void shouldCloseConnectionsWithoutTraffic() throws IOException {
-        try (TestMember a = new TestMember(A);
-                TestMember b = new TestMember(B);
+        try (TestMember a = TestMember.impatient(A);
+                TestMember b = TestMember.impatient(B);
                 TcpRelay toA = new TcpRelay(a.port());
                 TcpRelay toB = new TcpRelay(b.port())) {
             a.transport.addPeer(B, List.of(toB.url()));
@@ -300,7 +300,7 @@ class PeerTransportTest {
 
     @Test
     void shouldDropAndReportMessagesToAStalledPeer() throws IOException {
-        try (TestMember a = new TestMember(A);
+        try (TestMember a = TestMember.impatient(A);
                 ServerSocket nobody = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Socket deaf = new Socket(InetAddress.getLoopbackAddress(), a.port())) {
             a.transport.addPeer(B, List.of("http://127.0.0.1:" + nobody.getLocalPort()));

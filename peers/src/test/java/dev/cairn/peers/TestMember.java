@@ -54,7 +54,11 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
     /** The commit index of messages that only test whether the streams work. */
     static final long GREETING = 1_000_000;
 
+    /** For the tests of the timeouts. All others have timeouts that a busy machine does not reach. */
     static final Duration READ_TIMEOUT = Duration.ofMillis(900);
+
+    private static final Duration PATIENT = Duration.ofSeconds(20);
+    private static final Duration PROBE_INTERVAL = Duration.ofMillis(100);
 
     /** Settings that differ from the defaults. */
     record Options(
@@ -153,19 +157,19 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
     }
 
     static PeerConfig config(long id, long cluster) {
-        return config(id, cluster, READ_TIMEOUT, READ_TIMEOUT, Duration.ofMillis(100));
+        return config(id, cluster, PATIENT, PATIENT, PROBE_INTERVAL);
+    }
+
+    /** Returns a member that reads and writes with {@link #READ_TIMEOUT}. */
+    static TestMember impatient(long id) {
+        PeerConfig config = config(id, CLUSTER, READ_TIMEOUT, READ_TIMEOUT, PROBE_INTERVAL);
+        return new TestMember(id, new Options(config, null, null, null));
     }
 
     static PeerConfig config(
             long id, long cluster, Duration readTimeout, Duration writeTimeout, Duration probeInterval) {
         return new PeerConfig(
-                id,
-                cluster,
-                List.of("http://127.0.0.1:1"),
-                Duration.ofSeconds(1),
-                readTimeout,
-                writeTimeout,
-                probeInterval);
+                id, cluster, List.of("http://127.0.0.1:1"), PATIENT, readTimeout, writeTimeout, probeInterval);
     }
 
     int port() {

@@ -334,9 +334,12 @@ class ClientPortTest {
 
     @Test
     void shouldKeepHttpConnectionsBeyondTheLimitForTheFirstBytes() throws Exception {
-        int port = port(serve(anyPort(), Duration.ofMillis(100)), 0);
+        ClientPort bound = bind(anyPort(), Duration.ofMillis(100));
+        int port = port(bound, 0);
         try (Socket socket = connect(port)) {
             socket.getOutputStream().write(bytes("GET /slow HTTP/1.1\r\nHost: a\r\n\r\n"));
+            // The limit begins only now, so this thread does not race with it.
+            bound.serve();
             // Idle connections that were opened later have been closed, so the limit has passed for this one too.
             assertThat(exchange(port, "")).isEmpty();
             assertThat(exchange(port, "")).isEmpty();

@@ -48,6 +48,12 @@ class SlowClientsTest {
     }
 
     private ClientPort serve(Duration limit) throws IOException {
+        ClientPort port = bind(limit);
+        port.serve();
+        return port;
+    }
+
+    private ClientPort bind(Duration limit) throws IOException {
         Outcome outcome = CommandLine.read(
                 List.of(
                         "--listen-client-urls=http://127.0.0.1:0",
@@ -69,7 +75,6 @@ class SlowClientsTest {
                 () -> new ClientPort.Content(List.of(), List.of(), untraced, pages, pages),
                 limit);
         ports.add(port);
-        port.serve();
         return port;
     }
 
@@ -101,10 +106,12 @@ class SlowClientsTest {
 
     @Test
     void shouldKeepConnectionsThatHaveSentTheirSettings() throws IOException {
-        ClientPort port = serve(SHORT);
+        ClientPort port = bind(SHORT);
         try (Socket held = connect(port, 0)) {
             held.getOutputStream().write(PREFACE);
             held.getOutputStream().write(SETTINGS);
+            // The limit begins only now, so this thread does not race with it.
+            port.serve();
             // Connections that were opened later have been closed, so the limit has passed for this one too.
             for (int i = 0; i < 2; i++) {
                 try (Socket cut = connect(port, 0)) {
