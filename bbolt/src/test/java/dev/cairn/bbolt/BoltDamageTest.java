@@ -29,6 +29,8 @@ class BoltDamageTest {
     Path temp;
 
     private Path file(String name, byte[] bytes) throws IOException {
+        // Truncating a file that has content makes ext4 write the new content to the disk at once.
+        Files.deleteIfExists(temp.resolve(name));
         return Files.write(temp.resolve(name), bytes);
     }
 

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -149,9 +148,7 @@ class JwtTokensTest {
             assertThat(tokens.identityOf(garbage, 1000)).isNull();
         }
         // A public key must not be accepted as the secret of an HMAC.
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-        generator.initialize(2048);
-        PublicKey publicKey = generator.generateKeyPair().getPublic();
+        PublicKey publicKey = rsaKeyOf(tokensOfEtcd().toList().getFirst());
         String confused = JwtTokens.ofSecret(JwtAlgorithm.HS256, publicKey.getEncoded(), TTL)
                 .assign(new AuthInfo("root", 1), 1000);
         assertThat(JwtTokens.ofKeys(JwtAlgorithm.RS256, null, publicKey, TTL).identityOf(confused, 1000))
@@ -185,6 +182,11 @@ class JwtTokensTest {
         return JwtTokens.ofSecret(JwtAlgorithm.HS256, SECRET, TTL).identityOf(input + "." + signature, 1000);
     }
 
+    private static PublicKey rsaKeyOf(Golden golden) throws GeneralSecurityException {
+        return KeyFactory.getInstance("RSA")
+                .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(golden.publicKey)));
+    }
+
     private static String encode(String json) {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(json.getBytes(UTF_8));
     }
@@ -192,8 +194,7 @@ class JwtTokensTest {
     @Test
     void shouldNotSignWithPublicKey() throws Exception {
         Golden golden = tokensOfEtcd().toList().get(0);
-        PublicKey key = KeyFactory.getInstance("RSA")
-                .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(golden.publicKey)));
+        PublicKey key = rsaKeyOf(golden);
         JwtTokens tokens = JwtTokens.ofKeys(JwtAlgorithm.RS256, null, key, TTL);
         assertThat(tokens.identityOf(golden.token, EXPIRED - 1)).isEqualTo(new AuthInfo("root", 3));
         assertThatThrownBy(() -> tokens.assign(new AuthInfo("root", 3), 0))

@@ -93,7 +93,7 @@ class FileReaderTest {
 
     @Test
     void shouldBoundTheWarningsOfUnknownKeys() throws IOException {
-        String yaml = IntStream.range(0, 1000)
+        String yaml = IntStream.range(0, UnknownKeys.WARNINGS_MAX + 8)
                 .mapToObj(i -> "x".repeat(500) + i + ": 1\n")
                 .collect(Collectors.joining());
         assertThat(warningsOfUnknownKeys(yaml)).hasSize(32).allMatch(warning -> warning.length() == 100);

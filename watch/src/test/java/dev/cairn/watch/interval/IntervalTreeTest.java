@@ -48,9 +48,11 @@ class IntervalTreeTest {
             });
             List<Integer> found = new ArrayList<>();
             tree.stab(key, found::add);
+            found.sort(null);
+            expected.sort(null);
             assertThat(found)
                     .describedAs("seed %d step %d key %s", seed, step, key)
-                    .containsExactlyInAnyOrderElementsOf(expected);
+                    .isEqualTo(expected);
             assertThat(tree.size()).isEqualTo(model.size());
             assertThat(tree.get(range)).isEqualTo(model.get(range));
         }
@@ -72,7 +74,7 @@ class IntervalTreeTest {
     }
 
     private static ByteString number(int n) {
-        return ByteString.copyFromUtf8(String.format("%08d", n));
+        return ByteString.copyFromUtf8(Integer.toString(100_000_000 + n));
     }
 
     private static ByteString key(Random random, int length) {

@@ -86,6 +86,8 @@ class SegmentTest {
     private record Reading(List<Group> groups, String flaw) {}
 
     private Reading read(byte[] bytes) throws IOException {
+        // Truncating a file that has content makes ext4 write the new content to the disk at once.
+        Files.deleteIfExists(file());
         Files.write(file(), bytes);
         BackupDirectory.Segment segment = ListedFiles.in(directory).segments().get(0);
         try (SegmentReader reader = SegmentReader.open(segment)) {

@@ -19,6 +19,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TokenProvidersTest {
+    private static final List<KeyPair> RSA_KEYS = new ArrayList<>();
     private static final AuthInfo ALICE = new AuthInfo("alice", 7);
 
     @TempDir
@@ -53,13 +55,22 @@ class TokenProvidersTest {
                 .hasMessageContainingAll(texts);
     }
 
-    private static KeyPair keys(String method) throws GeneralSecurityException {
+    /** Returns the same pair for the same number. An RSA key takes up to seconds to generate. */
+    private static KeyPair rsa(int number) throws GeneralSecurityException {
+        while (RSA_KEYS.size() <= number) {
+            RSA_KEYS.add(KeyFiles.rsa());
+        }
+        return RSA_KEYS.get(number);
+    }
+
+    /** Pairs with different numbers differ. */
+    private static KeyPair keys(String method, int number) throws GeneralSecurityException {
         return switch (method) {
             case "ES256" -> KeyFiles.ec("secp256r1");
             case "ES384" -> KeyFiles.ec("secp384r1");
             case "ES512" -> KeyFiles.ec("secp521r1");
             case "EdDSA" -> KeyFiles.ed25519();
-            default -> KeyFiles.rsa();
+            default -> rsa(number);
         };
     }
 
@@ -73,7 +84,7 @@ class TokenProvidersTest {
     @ValueSource(strings = {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"})
     @Tag("slow")
     void shouldSignWithPrivateKeyAndVerifyWithPublicOne(String method) throws Exception {
-        KeyPair keys = keys(method);
+        KeyPair keys = keys(method, 0);
         Path privateKey = file("private", keys.getPrivate().getEncoded());
         Path publicKey = file("public", keys.getPublic().getEncoded());
         String jwt = "jwt,sign-method=" + method;
@@ -86,7 +97,7 @@ class TokenProvidersTest {
         assertThatThrownBy(() -> verifier.finish("", "alice", 7))
                 .isInstanceOfSatisfying(
                         AuthException.class, e -> assertThat(e.error()).isEqualTo(AuthError.TOKEN_VERIFY_ONLY));
-        Path other = file("other", keys(method).getPublic().getEncoded());
+        Path other = file("other", keys(method, 1).getPublic().getEncoded());
         assertThat(open(jwt + ",pub-key=" + other).identityOf(signer.finish("", "alice", 7), 9, 0))
                 .isNull();
         assertRefused(
@@ -106,7 +117,7 @@ class TokenProvidersTest {
 
     @Test
     void shouldReadOlderEncodings() throws Exception {
-        KeyPair rsa = KeyFiles.rsa();
+        KeyPair rsa = rsa(0);
         Path rsaPrivate = file(
                 "pkcs1",
                 PrivateKeyInfo.getInstance(rsa.getPrivate().getEncoded())

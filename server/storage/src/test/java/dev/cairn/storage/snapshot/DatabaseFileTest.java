@@ -47,6 +47,8 @@ class DatabaseFileTest {
     }
 
     private Path file(byte[] content) throws IOException {
+        // Truncating a file that has content makes ext4 write the new content to the disk at once.
+        Files.deleteIfExists(directory.resolve("file"));
         return Files.write(directory.resolve("file"), content);
     }
 
