@@ -27,7 +27,13 @@ class PlantedBugsTest {
     private static final int SEEDS_MAX = 500;
 
     /** Where the last search found the effect of a bug that changes few runs. An outdated seed only costs time. */
-    private static final Map<PlantedBugs, Long> FIRST_SEEDS = Map.of(PlantedBugs.LOG_NOT_TRUNCATED, 22L, PlantedBugs.JOIN_DELETES_OLD_FILES, 6L);
+    private static final Map<PlantedBugs, Long> FIRST_SEEDS = Map.of(
+            PlantedBugs.LOG_NOT_TRUNCATED, 22L,
+            PlantedBugs.SERVED_DIRECTORY_REPLACED, 3L,
+            PlantedBugs.PASSING_FAULT_IS_FINAL, 6L,
+            PlantedBugs.SOURCE_NOT_VERIFIED, 11L,
+            PlantedBugs.TWIN_EVICTS_MEMBER, 23L,
+            PlantedBugs.JOIN_DELETES_OLD_FILES, 6L);
 
     /** The endings of runs without a bug, by scenario and seed. */
     private static final Map<List<Object>, Object> CORRECT = new HashMap<>();

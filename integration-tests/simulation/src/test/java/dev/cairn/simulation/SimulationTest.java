@@ -31,6 +31,9 @@ class SimulationTest {
     /** A few runs make most of the calls, so fewer runs say too little about the sums. */
     private static final int FRESH_RUNS_LEAST = 300;
 
+    /** About 13 % of the calls have no known outcome. The rest is room for chance. */
+    private static final int UNKNOWN_PERCENT_MAX = 20;
+
     @Test
     void shouldKeepAllPromisesUnderFaults() {
         if (Seed.isGiven()) {
@@ -57,8 +60,7 @@ class SimulationTest {
         // A simulation without events finds no bugs.
         assertThat(outcomes).anyMatch(outcome -> outcome.unknown() > 0);
         // Neither does one in which many requests have no known outcome.
-        outcomes.forEach(o -> System.out.println("TMP " + o.operations() + " " + o.unknown() + " " + o.committed()));
-        assertThat(unknownPercent(outcomes)).isLessThan(20);
+        assertThat(unknownPercent(outcomes)).isLessThan(UNKNOWN_PERCENT_MAX);
         assertThat(outcomes).anyMatch(outcome -> outcome.terms() > 3);
         assertThat(outcomes).anyMatch(outcome -> outcome.lostMessages() > 100);
         assertThat(outcomes).anyMatch(outcome -> outcome.losses() > 0);
@@ -104,7 +106,8 @@ class SimulationTest {
         System.out.println("simulated " + runs + " clusters from fresh seeds: " + committed + " entries committed, "
                 + snapshots + " snapshots installed, " + compactions + " compactions");
         // A simulation without events finds no bugs.
-        assertThat(committed).isGreaterThan(50L * runs);
+        assertThat(committed).isGreaterThan(150L * runs);
+        assertThat(unknownPercent(outcomes)).isLessThan(UNKNOWN_PERCENT_MAX);
     }
 
     @Test
