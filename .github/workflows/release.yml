@@ -32,16 +32,16 @@ jobs:
       CAIRN_URL: ${{ github.server_url }}/${{ github.repository }}
       CAIRN_MAINTAINER: ${{ vars.CAIRN_MAINTAINER }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       # Without caches, so that no other run can influence the release.
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
           check-latest: true
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           check-latest: true
@@ -64,7 +64,7 @@ jobs:
           docker build -f dist/context/deploy/container/Dockerfile -t "$image" dist/context
           docker run --rm "$image" etcd --version
           docker save --output "dist/$ARCH/image.tar" "$image"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.arch }}
           path: dist/${{ matrix.arch }}
@@ -78,13 +78,13 @@ jobs:
       contents: write
       packages: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
         with:
           version: v4.2.0
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           path: dist
       - name: Publish
