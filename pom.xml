@@ -85,31 +85,32 @@
     <jnr-ffi.version>2.3.7</jnr-ffi.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <!-- Its jars contain no licences. Update those in deploy/src/legal with it. -->
+    <!-- With 2.6.0, Maven does not find the jars for linux-x86_64 and linux-aarch_64. -->
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <micrometer.version>1.18.1</micrometer.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
-    <!-- From 2.15 on, its strict mode refuses unpaired surrogates, which etcd accepts. -->
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- The newest release whose sender over grpc-java is published. -->
-    <opentelemetry.version>1.63.0</opentelemetry.version>
-    <opentelemetry.proto.version>1.11.0-alpha</opentelemetry.proto.version>
+    <!-- With 1.69, Maven does not find opentelemetry-exporter-sender-grpc-managed-channel. -->
+    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <opentelemetry.proto.version>1.12.0-alpha</opentelemetry.proto.version>
     <jspecify.version>1.0.1</jspecify.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
-    <jetcd.version>0.8.7</jetcd.version>
+    <nimbus-jose-jwt.version>11.0</nimbus-jose-jwt.version>
+    <jetcd.version>0.8.8</jetcd.version>
+    <!-- The latest release of the line that jetcd is built for. Maven does not find the 4.5.32 that jetcd names. -->
+    <vertx-grpc.version>4.5.38</vertx-grpc.version>
 
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <jacoco.version>0.8.16</jacoco.version>
-
 
     <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
@@ -442,6 +443,11 @@
         <groupId>io.etcd</groupId>
         <artifactId>jetcd-core</artifactId>
         <version>${jetcd.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-grpc</artifactId>
+        <version>${vertx-grpc.version}</version>
       </dependency>
       <!-- Libraries ask for different versions of it. -->
       <dependency>

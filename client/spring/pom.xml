@@ -21,7 +21,7 @@
     <!-- Spring Boot's BOM is not imported: every build of any module would have to download it and its imports. -->
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-integration.version>7.2.1</spring-integration.version>
-    <spring-cloud.version>5.1.0</spring-cloud.version>
+    <spring-cloud.version>5.1.1</spring-cloud.version>
     <spring.version>7.1.1</spring.version>
     <reactor.version>3.9.1</reactor.version>
   </properties>

@@ -7,7 +7,6 @@ import com.google.gson.stream.MalformedJsonException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.StringReader;
-import java.util.function.Predicate;
 
 /** Checks a JSON text against RFC 8259 before anything interprets it. Stateless. */
 public final class JsonSyntax {
@@ -17,26 +16,27 @@ public final class JsonSyntax {
      * Returns a reader of a text that is exactly one value. It may report a number of more than 20 digits as a string.
      *
      * @param depthMax the maximum nesting of objects and arrays
-     * @param validString must hold for each name and string
+     * @param unpairedSurrogates whether a name or a string may contain the escape of half of a surrogate pair
      * @throws IOException with a message for the author of the text
      */
-    public static JsonReader checkedReader(String text, int depthMax, Predicate<String> validString)
-            throws IOException {
+    public static JsonReader checkedReader(String text, int depthMax, boolean unpairedSurrogates) throws IOException {
         if (text.startsWith("\ufeff")) {
             throw new IOException("malformed JSON: byte order mark");
         }
+        // Gson's strict mode refuses unpaired surrogates, so it gets the escapes of other characters in their place.
+        String checked = unpairedSurrogates ? text.replace("\\ud", "\\u0").replace("\\uD", "\\u0") : text;
         try {
-            check(text, depthMax, validString);
+            check(checked, depthMax);
         } catch (IOException e) {
             // Gson reads some long numbers only in its lenient mode. Fewer digits do not change whether a text is
             // valid.
-            check(text.replaceAll("([0-9]{19})[0-9]+", "$1"), depthMax, validString);
+            check(checked.replaceAll("([0-9]{19})[0-9]+", "$1"), depthMax);
         }
         return reader(text, Strictness.LENIENT);
     }
 
     /** Reads each token, because {@link JsonReader#skipValue} accepts control characters in strings. */
-    private static void check(String text, int depthMax, Predicate<String> validString) throws IOException {
+    private static void check(String text, int depthMax) throws IOException {
         JsonReader json = reader(text, Strictness.STRICT);
         int depth = 0;
         try {
@@ -47,9 +47,7 @@ public final class JsonSyntax {
                     case END_OBJECT -> json.endObject();
                     case END_ARRAY -> json.endArray();
                     case NAME, STRING -> {
-                        if (!validString.test(token == JsonToken.NAME ? json.nextName() : json.nextString())) {
-                            throw new MalformedJsonException("invalid string");
-                        }
+                        String _ = token == JsonToken.NAME ? json.nextName() : json.nextString();
                     }
                     default -> json.skipValue();
                 }

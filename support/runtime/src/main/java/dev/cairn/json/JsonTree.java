@@ -33,7 +33,7 @@ public final class JsonTree {
     /** @param error creates the exception when the text is not exactly one JSON value */
     public static <E extends Exception> @Nullable Object parse(String text, Function<String, E> error) throws E {
         try {
-            return new JsonTree(JsonSyntax.checkedReader(text, NESTING_MAX, string -> true)).value();
+            return new JsonTree(JsonSyntax.checkedReader(text, NESTING_MAX, /* unpairedSurrogates= */ true)).value();
         } catch (IOException e) {
             throw error.apply(String.valueOf(e.getMessage()));
         }

@@ -44,6 +44,7 @@ class JsonTreeTest {
     @Test
     void shouldAcceptUnpairedSurrogates() throws IOException {
         assertThat(parse("\"\\ud800 \\ud83d\\ude00\"")).isEqualTo("\ud800 \ud83d\ude00");
+        assertThat(parse("\"\\uDC00 \\\\ud\"")).isEqualTo("\udc00 \\ud");
     }
 
     @Test

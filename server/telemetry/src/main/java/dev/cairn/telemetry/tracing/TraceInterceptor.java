@@ -18,7 +18,6 @@ import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.api.trace.TracerProvider;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
-import io.opentelemetry.context.propagation.TextMapGetter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +47,7 @@ final class TraceInterceptor implements ServerInterceptor {
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
         var parent = W3CTraceContextPropagator.getInstance()
-                .extract(io.opentelemetry.context.Context.root(), metadata, MetadataGetter.INSTANCE);
+                .extract(io.opentelemetry.context.Context.root(), metadata, TraceInterceptor::header);
         String method = call.getMethodDescriptor().getFullMethodName();
         SpanBuilder builder = calls.spanBuilder(method)
                 .setParent(parent)
@@ -138,17 +137,7 @@ final class TraceInterceptor implements ServerInterceptor {
     }
 
     /** Lets the propagator read gRPC metadata. */
-    private enum MetadataGetter implements TextMapGetter<Metadata> {
-        INSTANCE;
-
-        @Override
-        public Iterable<String> keys(Metadata metadata) {
-            return metadata.keys();
-        }
-
-        @Override
-        public @Nullable String get(@Nullable Metadata metadata, String key) {
-            return metadata == null ? null : metadata.get(Metadata.Key.of(key, Metadata.ASCII_STRING_MARSHALLER));
-        }
+    private static @Nullable String header(@Nullable Metadata metadata, String key) {
+        return metadata == null ? null : metadata.get(Metadata.Key.of(key, Metadata.ASCII_STRING_MARSHALLER));
     }
 }

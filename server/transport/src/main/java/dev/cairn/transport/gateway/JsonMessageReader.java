@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -64,10 +63,7 @@ final class JsonMessageReader {
                     .newDecoder()
                     .decode(ByteBuffer.wrap(json))
                     .toString();
-            // Only an escape can leave half of a surrogate pair in a string.
-            Predicate<String> validString =
-                    text.contains("\\u") ? StandardCharsets.UTF_8.newEncoder()::canEncode : string -> true;
-            message(JsonSyntax.checkedReader(text, JSON_DEPTH_MAX, validString), builder, 1);
+            message(JsonSyntax.checkedReader(text, JSON_DEPTH_MAX, /* unpairedSurrogates= */ false), builder, 1);
         } catch (CharacterCodingException e) {
             throw new JsonFormatException("malformed JSON: invalid UTF-8");
         } catch (IOException e) {
