@@ -3,23 +3,34 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- Not a module: embedded/check builds a copy of it against the installed jars, with the oldest JUnit. -->
+  <!-- Not a module: embedded/check builds a copy of it against the built jars. -->
   <groupId>example</groupId>
   <artifactId>consumer</artifactId>
   <version>1</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <maven.compiler.proc>full</maven.compiler.proc>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <cairn.version>0.1.0-SNAPSHOT</cairn.version>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <!-- The latest release of the line that jetcd is built for. Maven does not find the 4.5.32 that jetcd names. -->
+      <dependency>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-grpc</artifactId>
+        <version>4.5.38</version>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
-      <version>0.8.7</version>
+      <version>0.8.8</version>
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
@@ -27,6 +38,7 @@
       <version>${cairn.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- The oldest JUnit that cairn-junit5 supports. The examples have the latest. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
@@ -98,6 +110,7 @@
             </goals>
             <configuration>
               <artifactItems>
+                <!-- JarTest checks the message for an application that has the previous SLF4J. -->
                 <artifactItem>
                   <groupId>org.slf4j</groupId>
                   <artifactId>slf4j-api</artifactId>

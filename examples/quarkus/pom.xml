@@ -8,7 +8,7 @@
   <version>1</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <cairn.version>0.1.0-SNAPSHOT</cairn.version>
   </properties>
@@ -18,9 +18,15 @@
       <dependency>
         <groupId>io.quarkus</groupId>
         <artifactId>quarkus-bom</artifactId>
-        <version>3.33.2</version>
+        <version>4.0.2.1</version>
         <scope>import</scope>
         <type>pom</type>
+      </dependency>
+      <!-- jetcd needs it. Maven does not find the 5.2.3 that Quarkus names. -->
+      <dependency>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-grpc</artifactId>
+        <version>5.2.4</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -33,8 +39,7 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
-      <!-- The last release for the Vert.x 4 of Quarkus 3. -->
-      <version>0.8.5</version>
+      <version>0.8.8</version>
     </dependency>
     <dependency>
       <groupId>io.quarkus</groupId>

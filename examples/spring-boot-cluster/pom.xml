@@ -15,7 +15,7 @@
   <version>1</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <java.version>25</java.version>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <cairn.version>0.1.0-SNAPSHOT</cairn.version>
   </properties>

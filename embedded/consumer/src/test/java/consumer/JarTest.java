@@ -30,14 +30,19 @@ class JarTest {
                 .toString();
     }
 
+    /** Returns the class path of a project that embedded/check has made from a page, and built before this one. */
+    private static String classPathOf(String project) throws Exception {
+        Path target = Path.of(System.getProperty("basedir")).resolveSibling(project + "/target");
+        return target.resolve("classes") + File.pathSeparator + Files.readString(target.resolve("class-path"));
+    }
+
     private static String java(String... arguments) throws Exception {
         return javaIn(Path.of("."), arguments);
     }
 
     private static String javaIn(Path directory, String... arguments) throws Exception {
-        // These programs end before optimized code pays for its compilation.
-        List<String> command = new ArrayList<>(
-                List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1"));
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of(arguments));
         Process process = new ProcessBuilder(command)
                 .directory(directory.toFile())
@@ -81,11 +86,10 @@ class JarTest {
         assertThat(EmbeddedEtcd.class.getPackage().getImplementationVersion()).isNotEmpty();
     }
 
-    /** embedded/check copies the program from the manual. */
     @Test
     void shouldRunTheFirstExampleWithTheClientAndSlf4jAlone() throws Exception {
-        String path = String.join(
-                File.pathSeparator, locationOf(EtcdClient.class), locationOf(Logger.class), locationOf(Probe.class));
+        String path = classPathOf("remote-hello");
+        assertThat(path.split(File.pathSeparator)).filteredOn(entry -> entry.endsWith(".jar")).hasSize(2);
         try (var etcd = EmbeddedEtcd.start()) {
             assertThat(java("-cp", path, "Hello", etcd.clientUri().getAuthority()))
                     .contains("hello")
@@ -94,7 +98,6 @@ class JarTest {
         }
     }
 
-    /** embedded/check copies the program from the README. */
     @Test
     void shouldRunTheExampleOfTheReadme(@TempDir Path directory) throws Exception {
         String output = javaIn(
@@ -102,8 +105,8 @@ class JarTest {
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
                 "-cp",
-                CLASS_PATH,
-                "consumer.Hello");
+                classPathOf("readme-hello"),
+                "Hello");
 
         assertThat(output.lines()).contains("done");
         assertThat(directory.resolve("a.etcd")).isNotEmptyDirectory();
