@@ -18,15 +18,10 @@
       <dependency>
         <groupId>io.quarkus</groupId>
         <artifactId>quarkus-bom</artifactId>
-        <version>4.0.2.1</version>
+        <!-- On the Vert.x 5 of Quarkus 4, jetcd 0.8.8 fails with NoSuchMethodError. -->
+        <version>3.40.2.1</version>
         <scope>import</scope>
         <type>pom</type>
-      </dependency>
-      <!-- jetcd needs it. Maven does not find the 5.2.3 that Quarkus names. -->
-      <dependency>
-        <groupId>io.vertx</groupId>
-        <artifactId>vertx-grpc</artifactId>
-        <version>5.2.4</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
