@@ -586,7 +586,7 @@
               <include>src/*/java/**/*.java</include>
               <!-- Projects that are not modules. -->
               <include>examples/*/src/**/*.java</include>
-              <include>consumer/src/**/*.java</include>
+              <include>embedded/consumer/src/**/*.java</include>
             </includes>
             <palantirJavaFormat>
               <version>${palantir-java-format.version}</version>

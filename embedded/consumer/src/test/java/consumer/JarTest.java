@@ -81,7 +81,8 @@ class JarTest {
         try (JarFile embedded = new JarFile(locationOf(EmbeddedEtcd.class));
                 JarFile client = new JarFile(locationOf(EtcdClient.class))) {
             assertThat(embedded.getEntry("META-INF/LICENSES/native/LICENSE")).isNotNull();
-            assertThat(client.getEntry("META-INF/LICENSES/protobuf-java/LICENSE")).isNotNull();
+            assertThat(client.getEntry("META-INF/LICENSES/protobuf-java/LICENSE"))
+                    .isNotNull();
         }
         assertThat(EmbeddedEtcd.class.getPackage().getImplementationVersion()).isNotEmpty();
     }
@@ -89,7 +90,9 @@ class JarTest {
     @Test
     void shouldRunTheFirstExampleWithTheClientAndSlf4jAlone() throws Exception {
         String path = classPathOf("remote-hello");
-        assertThat(path.split(File.pathSeparator)).filteredOn(entry -> entry.endsWith(".jar")).hasSize(2);
+        assertThat(path.split(File.pathSeparator))
+                .filteredOn(entry -> entry.endsWith(".jar"))
+                .hasSize(2);
         try (var etcd = EmbeddedEtcd.start()) {
             assertThat(java("-cp", path, "Hello", etcd.clientUri().getAuthority()))
                     .contains("hello")

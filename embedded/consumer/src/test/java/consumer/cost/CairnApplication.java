@@ -1,6 +1,5 @@
 package consumer.cost;
 
-import java.util.concurrent.CompletableFuture;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.KeyCache;
 import dev.cairn.client.KeyRange;
@@ -8,6 +7,7 @@ import dev.cairn.spring.CairnAutoConfiguration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;

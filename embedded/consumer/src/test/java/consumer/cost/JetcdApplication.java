@@ -55,7 +55,8 @@ final class JetcdApplication implements Application {
 
     @Override
     public void watch(String key, long afterRevision, Runnable onChange) {
-        WatchOption after = WatchOption.builder().withRevision(afterRevision + 1).build();
+        WatchOption after =
+                WatchOption.builder().withRevision(afterRevision + 1).build();
         client.getWatchClient()
                 .watch(bytes(key), after, response -> response.getEvents().forEach(event -> onChange.run()));
     }
