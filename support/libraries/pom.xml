@@ -30,6 +30,8 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
           <configuration>
+            <!-- Javadoc ends before optimized code pays for its compilation. -->
+            <additionalJOptions>-J-XX:TieredStopAtLevel=1,-J-XX:+UseSerialGC</additionalJOptions>
             <doclint>all,-missing</doclint>
             <detectOfflineLinks>false</detectOfflineLinks>
             <excludePackageNames>dev.cairn.clientcore:dev.cairn.clientcore.*:dev.cairn.remote:dev.cairn.localclient:dev.cairn.logging:dev.cairn.nativememory:dev.cairn.junit5.resolver</excludePackageNames>
