@@ -105,6 +105,7 @@
     <jetcd.version>0.8.8</jetcd.version>
     <!-- The latest release of the line that jetcd is built for. Maven does not find the 4.5.32 that jetcd names. -->
     <vertx-grpc.version>4.5.38</vertx-grpc.version>
+    <netty.version>4.2.22.Final</netty.version>
 
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -448,6 +449,14 @@
         <groupId>io.vertx</groupId>
         <artifactId>vertx-grpc</artifactId>
         <version>${vertx-grpc.version}</version>
+      </dependency>
+      <!-- Otherwise jetcd gets a mix of Netty 4.1 and 4.2, and fails with NoClassDefFoundError. -->
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <!-- Libraries ask for different versions of it. -->
       <dependency>

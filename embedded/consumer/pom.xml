@@ -23,6 +23,14 @@
         <artifactId>vertx-grpc</artifactId>
         <version>4.5.38</version>
       </dependency>
+      <!-- Otherwise jetcd gets a mix of Netty 4.1 and 4.2, and fails with NoClassDefFoundError. -->
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>4.2.22.Final</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
