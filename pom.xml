@@ -121,7 +121,6 @@
     <!-- Most tests end before optimized code pays for its compilation. .ci/long sets this to the empty string. -->
     <test.jvm.short>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC</test.jvm.short>
     <test.jvm.jdk>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.jdk>
-    <test.jvm.opens>--add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED</test.jvm.opens>
     <!-- Random tests derive their seeds from this text, so that every run has the same cases. -->
     <cairn.seeds>cairn</cairn.seeds>
     <!-- With "all", tests that pass show their output too. -->
@@ -525,7 +524,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.7.0</version>
           <configuration>
-            <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk} ${test.jvm.opens} -Dcairn.logging=true</argLine>
+            <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk} -Dcairn.logging=true</argLine>
             <systemPropertyVariables>
               <cairn.seeds>${cairn.seeds}</cairn.seeds>
               <cairn.output>${cairn.output}</cairn.output>

@@ -127,8 +127,7 @@
                 </manifest>
                 <manifestEntries>
                   <Implementation-Version>${project.version}${cairn.build}</Implementation-Version>
-                  <!-- What bin/etcd gives as options, for "java -jar". -->
-                  <Add-Opens>java.base/java.nio java.base/sun.nio.ch</Add-Opens>
+                  <!-- What bin/etcd gives as an option, for "java -jar". -->
                   <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                 </manifestEntries>
               </archive>

@@ -119,7 +119,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- With cairn.logging, the server's classes in a build of all modules would take the log over. -->
-          <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk} ${test.jvm.opens}</argLine>
+          <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk}</argLine>
         </configuration>
       </plugin>
     </plugins>

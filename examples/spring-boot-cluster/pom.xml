@@ -59,9 +59,8 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>
-            <!-- What LMDB needs, so that "java -jar" needs no flags. -->
+            <!-- LMDB is a native library. Without this, the JVM warns when it is loaded. -->
             <manifestEntries>
-              <Add-Opens>java.base/java.nio java.base/sun.nio.ch</Add-Opens>
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
             </manifestEntries>
           </archive>

@@ -2,7 +2,6 @@ package consumer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.client.EtcdClient;
 import dev.cairn.embedded.EmbeddedEtcd;
@@ -103,13 +102,7 @@ class JarTest {
 
     @Test
     void shouldRunTheExampleOfTheReadme(@TempDir Path directory) throws Exception {
-        String output = javaIn(
-                directory,
-                "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-                "-cp",
-                classPathOf("readme-hello"),
-                "Hello");
+        String output = javaIn(directory, "-cp", classPathOf("readme-hello"), "Hello");
 
         assertThat(output.lines()).contains("done");
         assertThat(directory.resolve("a.etcd")).isNotEmptyDirectory();
@@ -187,10 +180,10 @@ class JarTest {
     }
 
     @Test
-    void shouldNameTheModuleThatADataDirectoryNeeds(@TempDir Path directory) {
-        String modules = "--limit-modules=java.se,jdk.management";
-        assertThatThrownBy(() -> java(modules, "-cp", CLASS_PATH, "consumer.Probe", "disk", directory.toString()))
-                .hasMessageContaining("needs the JDK's module jdk.unsupported");
+    void shouldUseADataDirectoryWithoutTheModuleOfUnsafe(@TempDir Path directory) throws Exception {
+        String modules = "--limit-modules=java.se,jdk.management,jdk.net";
+        assertThat(java(modules, "-cp", CLASS_PATH, "consumer.Probe", "disk", directory.toString()))
+                .contains("HTTP/1.1 200");
     }
 
     @Test
@@ -202,13 +195,8 @@ class JarTest {
     }
 
     @Test
-    void shouldNameTheFlagsForADataDirectoryAndWorkWithThem(@TempDir Path directory) throws Exception {
-        String nio = "--add-opens=java.base/java.nio=ALL-UNNAMED";
-        String channels = "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED";
-        assertThatThrownBy(EmbeddedEtcd.builder().dataDirectory(directory)::start)
-                .hasMessageContainingAll(nio, channels);
-
-        String[] command = {nio, channels, "-cp", CLASS_PATH, "consumer.Probe", "disk", directory.toString()};
+    void shouldKeepADataDirectoryWithoutJvmFlags(@TempDir Path directory) throws Exception {
+        String[] command = {"-cp", CLASS_PATH, "consumer.Probe", "disk", directory.toString()};
         assertThat(java(command)).doesNotContain("QUFB");
         assertThat(java(command)).contains("QUFB");
     }
@@ -241,8 +229,6 @@ class JarTest {
     @EnabledOnOs(OS.LINUX)
     void shouldLeaveNeitherClassLoaderNorLibraryBehind(@TempDir Path directory) throws Exception {
         assertThat(java(
-                        "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                        "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
                         "-XX:SoftRefLRUPolicyMSPerMB=0",
                         "-Djava.io.tmpdir=" + directory,
                         "-cp",
@@ -253,13 +239,7 @@ class JarTest {
 
     @Test
     void shouldServeAndReportAFailureWhileAnAppenderBlocks(@TempDir Path directory) throws Exception {
-        assertThat(java(
-                        "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                        "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-                        "-cp",
-                        CLASS_PATH,
-                        "consumer.BadAppender",
-                        directory.toString()))
+        assertThat(java("-cp", CLASS_PATH, "consumer.BadAppender", directory.toString()))
                 .contains("the appender blocks", "reported: java.lang.Error: injected");
     }
 }
