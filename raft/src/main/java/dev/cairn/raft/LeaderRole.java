@@ -166,6 +166,12 @@ final class LeaderRole implements Role {
         return tracker.get(machine.id()) != null && transferee == Message.NONE;
     }
 
+    /** See {@link RaftNode#isApplyingConfChange}. */
+    boolean isApplyingConfChange(RaftMachine machine) {
+        return machine.log().applied() < pendingConfIndex
+                && pendingConfIndex <= machine.log().committed();
+    }
+
     private StepOutcome propose(RaftMachine machine, List<Entry> proposed) {
         if (tracker.get(machine.id()) == null) {
             // This node has been removed, but leads until another member takes over. It must not append to a log of

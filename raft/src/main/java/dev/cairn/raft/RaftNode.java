@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *   input    tick  step  propose  proposeConfChange  applyConfChange  readIndex  campaign  transferLeader
  *            forgetLeader  reportUnreachable  reportStopped  reportSnapshot
  *   output   hasReady  ready  advance
- *   inspect  status  softState  acceptsProposals  nextHeartbeat  confirmedHeartbeat  checkInvariants
+ *   inspect  status  softState  acceptsProposals  isApplyingConfChange  nextHeartbeat  confirmedHeartbeat
+ *            checkInvariants
  * </pre>
  *
  * <p>{@link RaftConfig#asyncStorageWrites} selects one of two modes. In synchronous mode, each {@link Ready} is
@@ -413,6 +414,14 @@ public final class RaftNode {
         return machine.role() instanceof LeaderRole leading
                 ? leading.acceptsProposals(machine)
                 : machine.leader() != Message.NONE && !config.disableProposalForwarding();
+    }
+
+    /**
+     * Whether this node leads, and may have committed a configuration change that it has not applied. It would ignore
+     * another change now, although a follower may have applied the first one and told its client.
+     */
+    public boolean isApplyingConfChange() {
+        return machine.role() instanceof LeaderRole leading && leading.isApplyingConfChange(machine);
     }
 
     /** The number that the next heartbeat of this node will have. The numbers increase from 1, across terms. */

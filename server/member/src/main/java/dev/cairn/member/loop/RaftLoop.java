@@ -16,6 +16,7 @@ import dev.cairn.raft.StorageException;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.ConfState;
+import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
@@ -39,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Proposals</b> of clients, of other members and of membership changes follow one rule: they stay in their queue
  * until the core accepts proposals, and time out there. Whether one is still wanted is checked as it is given to the
- * core, which happens once. So a proposal that is valid only while this member leads is never forwarded.
+ * core, which happens once. So a proposal that is valid only while this member leads is never forwarded. A membership
+ * change also waits while the leader applies the last one, which its client may have seen completed at a follower.
  *
  * <p><b>Back-pressure.</b> A slow log or store slows this loop, but never ends the member. While either does not keep
  * up, proposals wait, and the loop takes no entries from the leader, which repeats them or sends a snapshot. If
@@ -73,6 +75,10 @@ public final class RaftLoop implements Duty {
     private final LogRetention retention;
     private final LoggedEntries dropped;
     private final ForwardedProposals forwarded;
+
+    /** Configuration changes wait apart, so that they hold no other proposal up. */
+    private final ForwardedProposals forwardedChanges;
+
     private final HeartbeatTimer heartbeats;
     private long nextTickNanos;
     private SoftState softState = new SoftState(0, RaftRole.FOLLOWER);
@@ -139,6 +145,7 @@ public final class RaftLoop implements Duty {
         this.retention = new LogRetention(storage, retainedEntries, limits, memory, dropped);
         this.dropped = dropped;
         this.forwarded = new ForwardedProposals(limits, parts.proposals().timeoutNanos());
+        this.forwardedChanges = new ForwardedProposals(limits, parts.proposals().timeoutNanos());
         memory.measure(() ->
                 heldBytes + parts.inbox().queue().bytes() + parts.log().queue().bytes());
         this.heartbeats = new HeartbeatTimer(raft, parts.status());
@@ -181,7 +188,7 @@ public final class RaftLoop implements Duty {
             work++;
         }
         heartbeats.publish();
-        heldBytes = retention.bytes() + storage.spareBytes() + forwarded.bytes();
+        heldBytes = retention.bytes() + storage.spareBytes() + forwarded.bytes() + forwardedChanges.bytes();
         parts.reads().applied(parts.apply().appliedIndex());
         return work;
     }
@@ -286,13 +293,17 @@ public final class RaftLoop implements Duty {
         while ((message = parts.inbox().nextMessage()) != null) {
             work++;
             if (message.type() == MessageType.PROP) {
-                forwarded.add(message, nowNanos);
+                (changesConfiguration(message) ? forwardedChanges : forwarded).add(message, nowNanos);
                 proposeForwarded(nowNanos);
             } else if (hasRoomFor(message)) {
                 raft.step(message);
             }
         }
         return work + parts.inbox().reportTo(raft);
+    }
+
+    private static boolean changesConfiguration(Message proposal) {
+        return !proposal.entries().isEmpty() && proposal.entries().getFirst().type() != EntryType.NORMAL;
     }
 
     /** The senders repeat dropped messages. Accepting everything would only fill the memory. */
@@ -345,6 +356,7 @@ public final class RaftLoop implements Duty {
         }
         dropped.update(() -> raft.status().progress(), nowNanos);
         forwarded.expire(nowNanos);
+        forwardedChanges.expire(nowNanos);
         parts.proposals().expire(nowNanos);
         parts.reads().expire(nowNanos);
         parts.control().expire(nowNanos);
@@ -365,7 +377,11 @@ public final class RaftLoop implements Duty {
 
     private int proposeForwarded(long nowNanos) {
         // The core drops only malformed ones, as etcd's does.
-        return !forwarded.isEmpty() && mayPropose() ? forwarded.drainTo(raft::step, nowNanos) : 0;
+        int work = !forwarded.isEmpty() && mayPropose() ? forwarded.drainTo(raft::step, nowNanos) : 0;
+        if (!forwardedChanges.isEmpty() && mayPropose() && !raft.isApplyingConfChange()) {
+            work += forwardedChanges.drainTo(raft::step, nowNanos);
+        }
+        return work;
     }
 
     private int propose(long nowNanos) {
@@ -374,7 +390,7 @@ public final class RaftLoop implements Duty {
         }
         int work = proposeForwarded(nowNanos);
         ConfChange change;
-        while ((change = parts.control().takeChange(nowNanos)) != null) {
+        while (!raft.isApplyingConfChange() && (change = parts.control().takeChange(nowNanos)) != null) {
             requireAccepted(raft.proposeConfChange(change));
             work++;
         }

@@ -9,8 +9,11 @@ import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.raft.message.ConfChange;
+import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import java.io.IOException;
@@ -22,6 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: a proposal survives a change of leader, exactly once, within bounds, and only if it is still wanted. Method:
@@ -76,6 +81,41 @@ class WaitingProposalsTest {
 
         member.receive(fromOther(MessageType.HEARTBEAT, TERM));
         assertThat(sentIn(MessageType.PROP)).containsExactly(REQUEST, second);
+    }
+
+    /** The other voter has applied the first change and told its client, before this leader has applied it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldKeepAMembershipChangeUntilTheLastOneIsApplied(boolean forwarded) throws IOException {
+        elect();
+        member.receive(fromOther(MessageType.APP_RESP, TERM + 1).index(2));
+        member.receive(removalOf(71));
+        member.loops.inbox.deliver(
+                fromOther(MessageType.APP_RESP, TERM + 1).index(3).build());
+        member.loops.raft.doWork(member.now);
+
+        if (forwarded) {
+            member.loops.inbox.deliver(removalOf(72).build());
+        } else {
+            member.loops.control.change(
+                    ConfChangeType.REMOVE_NODE, 72, ByteString.EMPTY, Completion.of(members -> {}, errors::add));
+        }
+        member.loops.inbox.deliver(proposal(REQUEST).build());
+        member.loops.raft.doWork(member.now);
+        assertThat(sentIn(MessageType.APP)).as("other proposals do not wait").contains(REQUEST);
+
+        member.settle();
+        assertThat(member.sent.stream()
+                        .flatMap(message -> message.entries().stream())
+                        .filter(entry -> entry.type() == EntryType.CONF_CHANGE)
+                        .map(entry -> ConfChangeFormat.decode(entry.data()).nodeId()))
+                .contains(71L, 72L);
+    }
+
+    private static Message.Builder removalOf(long id) {
+        ByteString change =
+                ConfChangeFormat.encode(new ConfChange(id, ConfChangeType.REMOVE_NODE, id, ByteString.EMPTY));
+        return fromOther(MessageType.PROP, 0).entries(List.of(new Entry(0, 0, EntryType.CONF_CHANGE, change)));
     }
 
     @Test
