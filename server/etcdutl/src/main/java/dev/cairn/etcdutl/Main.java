@@ -1,5 +1,7 @@
 package dev.cairn.etcdutl;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.Manual;
 import dev.cairn.config.Release;
@@ -14,9 +16,7 @@ import dev.cairn.proto.EtcdVersion;
 import dev.cairn.telemetry.logging.StartConfigurator;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -97,8 +97,15 @@ public final class Main implements Runnable {
         System.exit(refusal == null ? run(arguments) : CommandException.FAILURE);
     }
 
-    /** Runs a command, and returns its exit status. */
+    /** Runs a command on the standard streams, and returns its exit status. */
     public static int run(String... arguments) {
+        // UTF-8 in every locale: the frames of tables are not ASCII.
+        PrintWriter out = new PrintWriter(System.out, true, UTF_8);
+        return run(out, new PrintWriter(System.err, true, System.err.charset()), arguments);
+    }
+
+    /** Runs a command, and returns its exit status. Several commands may run at the same time. */
+    public static int run(PrintWriter out, PrintWriter err, String... arguments) {
         // picocli would load and initialize these types, which only CobraSyntax and the commands parse.
         System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
         Main main = new Main();
@@ -109,8 +116,7 @@ public final class Main implements Runnable {
                         CommandLine.Model.UsageMessageSpec.SECTION_KEY_FOOTER,
                         help -> "\nTo read and write keys, use etcdctl.\n" + Manual.sentence() + "\n");
 
-        // UTF-8 in every locale: the frames of tables are not ASCII.
-        line.setOut(new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8), true));
+        line.setOut(out).setErr(err);
         line.setExecutionStrategy(DirectoryOwners::execute);
         line.setExecutionExceptionHandler((failure, command, parsed) -> {
             command.getErr().println("Error: " + reason(failure));
