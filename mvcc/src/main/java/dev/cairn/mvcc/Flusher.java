@@ -31,6 +31,9 @@ public interface Flusher {
     /** Flushes no longer wait for an open entry, in which a failed apply loop may have ended. Call after its end. */
     void beginClose();
 
+    /** Lets the close leave out its last flush, so that the next start applies the log as after a crash. */
+    void abandon();
+
     /** The last log index whose effects are durable. The store needs no log entries up to this index. */
     long durableIndex();
 

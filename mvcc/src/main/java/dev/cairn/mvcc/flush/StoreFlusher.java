@@ -118,6 +118,7 @@ public final class StoreFlusher implements Flusher {
 
     private volatile long durableIndex;
     private volatile boolean closing;
+    private volatile boolean abandoned;
 
     /** A flush counts a step after this many versions or keys. */
     private static final int STEP_ROWS = 256;
@@ -536,14 +537,14 @@ public final class StoreFlusher implements Flusher {
         return state.overlay().view().bytes() > options.overlayBytesMax() / 2;
     }
 
-    /** Flushes a last time, unless the backend has failed or an entry is open, and closes the backend. */
+    /** Flushes a last time, unless the store has failed or is abandoned or an entry is open, and closes it. */
     public void close() {
         beginClose();
         lock.lock();
         try {
             if (!state.isClosed()) {
                 try {
-                    if (!state.hasFailed()) {
+                    if (!state.hasFailed() && !abandoned) {
                         flushLocked();
                         state.backend().writeAll();
                     }
@@ -557,6 +558,11 @@ public final class StoreFlusher implements Flusher {
         } finally {
             lock.unlock();
         }
+    }
+
+    @Override
+    public void abandon() {
+        abandoned = true;
     }
 
     @Override
