@@ -129,6 +129,11 @@ public final class Browser implements AutoCloseable {
                         + text + "' or span='" + text + "']");
     }
 
+    /** Clicks this button of a dialog. Until the dialog opens, the page may have a button with the same text. */
+    Browser confirm(String text) {
+        return clickAt("[self::dialog]//button[normalize-space()='" + text + "']");
+    }
+
     Browser clickAt(String path) {
         return retry(() -> {
             // WebDriver takes an element below the header, which stays at the top, for visible.

@@ -190,14 +190,14 @@ class ConsoleTest {
                 .click("Compare")
                 .sees("- memory=4Gi", "+ memory=8Gi")
                 .picture("history");
-        browser.click("Delete").click("Delete").sees("does not exist");
+        browser.click("Delete").confirm("Delete").sees("does not exist");
         open("#audit").type("key", "/history/" + Browser.ENTER).sees("delete /history/limits");
         browser.type("user", "nobody" + Browser.ENTER).sees("No calls");
         open("#keys?key=/history/limits")
                 .seesPattern("deleted\\s+20[-0-9: ]+UTC\\S*\\s+" + (secured ? "root" : "–") + "\\s+Txn");
         browser.clickAt("//tr[td[normalize-space()='" + first + "']]//button")
                 .click("Restore")
-                .click("Restore")
+                .confirm("Restore")
                 .sees("version 1");
         assertThat(site.values("/history/")).containsExactly("cpu=2%0Amemory=4Gi%0Areplicas=3");
     }
@@ -236,7 +236,7 @@ class ConsoleTest {
         open("#deleted?prefix=/gone/").sees("301 deleted keys", "and 297 more").picture("deleted");
         site.put("/gone/0", "newer");
         browser.click("Restore")
-                .click("Restore")
+                .confirm("Restore")
                 .sees("Restored 298 keys; skipped 1 that had a lease and 1 that exist again", "2 deleted keys");
         assertThat(site.values("/gone/"))
                 .startsWith("newer")
@@ -350,7 +350,7 @@ class ConsoleTest {
         assertThatThrownBy(() -> site.put("/team/b", "2")).hasMessageContaining("RESOURCE_EXHAUSTED");
 
         browser.click("Remove")
-                .click("Remove")
+                .confirm("Remove")
                 .sees("No quotas")
                 .click("Audit")
                 .sees("QuotaSet", "max_keys=1")
@@ -399,7 +399,7 @@ class ConsoleTest {
                 assertThat(open(view).sees("permission denied").text()).doesNotContain("v0", "1,000,000");
             }
             logIn(browser.click("Log out"), "root", "secret").sees("root at");
-            open("#usage").click("Remove").click("Remove").sees("No quotas");
+            open("#usage").click("Remove").confirm("Remove").sees("No quotas");
         }
     }
 }
