@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.DeclaredCores;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * measured in the member's CPU time. {@code -Dcairn.abuse=A,B} selects kinds.
  */
 @Timeout(1800)
+@OwnProcesses("measures the CPU time of the server")
 class IllBehavedClientsTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -134,6 +135,7 @@ class TakeOverTest {
 
     /** If it is repeatedly killed during the import, it starts the import again each time. */
     @Test
+    @OwnProcesses("kills a member while it imports")
     void shouldRecoverFromKillsDuringTheImport() throws Exception {
         List<String> expected = oracle(120);
         try (ServerProcess ours = ServerProcess.prepare(Programs.ours(), directory.resolve("ours"), FLAGS)) {

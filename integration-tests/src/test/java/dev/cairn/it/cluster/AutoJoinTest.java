@@ -5,10 +5,10 @@ import static dev.cairn.it.process.Programs.ours;
 import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.crash.DataFiles;
 import dev.cairn.it.kit.PeerTlsMode;
 import dev.cairn.it.kit.ProcessCluster;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.TcpRelay;
@@ -122,11 +122,7 @@ class AutoJoinTest {
         String keep = IntStream.range(0, count)
                 .mapToObj(i -> "m" + i + "=" + cluster.member(i).peerUrl())
                 .collect(Collectors.joining(",", "--keep=", ""));
-        Command.etcdutl(
-                        "member",
-                        "trim",
-                        keep,
-                        "--endpoints=" + cluster.member(0).clientUrl())
+        Etcdutl.ours("member", "trim", keep, "--endpoints=" + cluster.member(0).clientUrl())
                 .success();
     }
 

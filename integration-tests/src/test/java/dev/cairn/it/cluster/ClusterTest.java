@@ -13,6 +13,7 @@ import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -63,6 +64,7 @@ class ClusterTest {
 
     @Test
     @MostlyWaits
+    @OwnProcesses("tests a crash")
     void shouldElectANewLeaderAtOnceWhenTheLeaderIsKilled() {
         // Longer than any pause of the machine, so that only the killed leader can cause an election.
         List<String> patient = List.of("--election-timeout=10000");
@@ -83,6 +85,7 @@ class ClusterTest {
     }
 
     @Test
+    @OwnProcesses("tests a crash")
     void shouldKeepEverythingWhenAllAreKilledTogether() {
         try (ProcessCluster cluster = three()) {
             for (int i = 0; i < 20; i++) {
@@ -114,6 +117,7 @@ class ClusterTest {
     }
 
     @Test
+    @OwnProcesses("sends a signal")
     void shouldPassOnProposalsThatReachTheLeaderAfterItsHandOver() throws Exception {
         String timeout = "--election-timeout=4000";
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, List.of(timeout), ours(), ours(), ours())) {
@@ -190,8 +194,7 @@ class ClusterTest {
                     .getAsJsonObject();
             assertThat(left.get("ttl").getAsLong()).isBetween(500L, 605L);
 
-            String brief = leaseOf(cluster.ctlUntilDone(leader, "lease", "grant", "2"));
-            cluster.ctlUntilDone(leader, "put", "brief", "v", "--lease=" + brief);
+            cluster.putOnBriefLease(leader, leader, "brief");
             await().atMost(LIMIT)
                     .untilAsserted(
                             () -> assertThat(cluster.values(leader, "brief")).isEmpty());
@@ -246,6 +249,7 @@ class ClusterTest {
     }
 
     @Test
+    @OwnProcesses("freezes a member")
     void shouldNotServeStaleReadsAfterAPause() {
         try (ProcessCluster cluster = three()) {
             int leader = cluster.awaitLeader();

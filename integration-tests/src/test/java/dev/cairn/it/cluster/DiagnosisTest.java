@@ -15,6 +15,7 @@ import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.ClientLoad;
@@ -52,7 +53,8 @@ import org.junit.jupiter.api.io.TempDir;
  * one after the other.
  *
  * <p>Members that wait for a processor are a true finding, and so are their slow requests. So that no finding has to be
- * ignored, the members have priority over other tests. That needs root; without it, leave the machine idle.
+ * ignored, these tests run in the timed phase, and the members have priority. That needs root; without it, leave the
+ * machine idle.
  */
 @Timeout(300)
 class DiagnosisTest {
@@ -131,7 +133,7 @@ class DiagnosisTest {
             cluster.changeUntilDone("member", "add", "m2", "--learner", "--peer-urls=http://127.0.0.201:1");
             cluster.ctlUntilDone(1, "put", "k", "v");
             String endpoint = "--endpoints=" + cluster.member(0).target();
-            assertThat(Command.etcdutl("doctor", endpoint).out())
+            assertThat(Etcdutl.ours("doctor", endpoint).out())
                     .contains("never started")
                     .doesNotContain("different-memberships");
 
@@ -143,7 +145,7 @@ class DiagnosisTest {
 
             await().atMost(LIMIT)
                     .untilAsserted(
-                            () -> assertThat(Command.etcdutl("doctor", endpoint).out())
+                            () -> assertThat(Etcdutl.ours("doctor", endpoint).out())
                                     .containsPattern("CRITICAL: .*different-memberships")
                                     .containsPattern("m0 has learner .* at http://127.0.0.201:1")
                                     .containsPattern("m1 has learner .* at http://127.0.0.202:1"));
@@ -151,6 +153,8 @@ class DiagnosisTest {
     }
 
     @Test
+    @OwnProcesses("freezes a member")
+    @Tag("timed")
     void shouldNameSlowStuckAndDeadMembersAndALostQuorum() throws Exception {
         try (ProcessCluster cluster = bootstrapWithPriority(List.of())) {
             cluster.makeLeader(0);
@@ -233,6 +237,7 @@ class DiagnosisTest {
     }
 
     @Test
+    @Tag("timed")
     void shouldNameWhoFillsAndLoadsTheClusterOnlyToRoot() throws Exception {
         Path backups = Files.createDirectory(directory.resolve("backups"));
         List<String> flags = List.of(

@@ -100,7 +100,7 @@ class MemberSeedTest {
             // The first member's volume is lost: its peer runs, and later only has the files of a removed member.
             ofFirst.put("ETCD_DATA_DIR", empty.toString());
             assertThat(seed(ofFirst, source).success()).contains("a peer runs a cluster");
-            Command.etcdutl("member", "trim", "--keep=m0=" + first.peerUrl(), "--endpoints=" + first.clientUrl())
+            Etcdutl.ours("member", "trim", "--keep=m0=" + first.peerUrl(), "--endpoints=" + first.clientUrl())
                     .success();
             await().atMost(LIMIT)
                     .untilAsserted(() -> assertRefused(seed(ofFirst, source, "--wait=0s"), "has belonged to one"));

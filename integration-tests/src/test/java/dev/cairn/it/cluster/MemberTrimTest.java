@@ -6,6 +6,7 @@ import static dev.cairn.it.process.Programs.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
@@ -133,7 +134,7 @@ class MemberTrimTest {
             alone.await(
                     "its diagnosis",
                     LIMIT,
-                    () -> Command.etcdutl("doctor", endpoints(cluster, 0)).out().contains("serves no clients yet"));
+                    () -> Etcdutl.ours("doctor", endpoints(cluster, 0)).out().contains("serves no clients yet"));
             assertThat(trim(keep(cluster, 3), root + " --if-running").success()).contains("no cluster serves");
             assertRefused(trim(keep(cluster, 1), root + " --if-running"), "the time of --wait is up");
         }
@@ -146,7 +147,7 @@ class MemberTrimTest {
         String closed = "--wait=0s --endpoints=127.0.0.1:" + Ports.next();
         assertRefused(trim(keep, closed), "refused");
         assertThat(trim(keep, closed + " --if-running").success()).contains("no cluster serves");
-        assertThat(trim(keep, "--if-running --endpoints=absent.invalid:2379 --cacert=missing")
+        assertThat(trimWithoutNames(keep, "--if-running --endpoints=absent.invalid:2379 --cacert=missing")
                         .success())
                 .contains("the name of no endpoint exists");
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
@@ -196,8 +197,7 @@ class MemberTrimTest {
             assertRefused(trim(keep + ",other=http://127.0.0.1:1", anybody), "user name is empty");
             assertRefused(
                     trim(keep, "--if-running --wait=0s --endpoints=127.0.0.1:" + Ports.next()), "a member may run at");
-            assertThat(Command.etcdutl(("quota list " + root).split(" ")).exit())
-                    .isZero();
+            assertThat(Etcdutl.ours(("quota list " + root).split(" ")).exit()).isZero();
         }
     }
 
@@ -238,8 +238,12 @@ class MemberTrimTest {
         assertThat(result.out()).isEmpty();
     }
 
+    private static Command.Result trim(String keep, String flags) {
+        return Etcdutl.ours(("member trim " + keep + " " + flags).split(" "));
+    }
+
     /** The command looks names up in an empty file, so that it asks no name server. */
-    private Command.Result trim(String keep, String flags) throws IOException {
+    private Command.Result trimWithoutNames(String keep, String flags) throws IOException {
         Path hosts = Files.writeString(directory.resolve("hosts"), "");
         List<String> command =
                 new ArrayList<>(List.of(ours().resolveSibling("etcdutl").toString(), "member", "trim", keep));

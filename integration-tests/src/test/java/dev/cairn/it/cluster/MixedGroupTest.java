@@ -165,9 +165,7 @@ class MixedGroupTest {
 
     /** Grants a short lease with a key that is never renewed. */
     private static long grantBrief(ProcessCluster cluster, int leader) {
-        long lease = cluster.client((leader + 1) % 3).grant(2);
-        cluster.client((leader + 2) % 3).put("brief", "v", lease);
-        return lease;
+        return cluster.putOnBriefLease((leader + 1) % 3, (leader + 2) % 3, "brief");
     }
 
     private static void checkExpiry(ProcessCluster cluster, long lease) {

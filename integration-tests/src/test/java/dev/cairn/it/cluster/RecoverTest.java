@@ -162,8 +162,7 @@ class RecoverTest {
     }
 
     private static String runPrinted(String line) {
-        return Command.etcdutl(line.replaceAll("^etcdutl | +#.*", "").split(" "))
-                .success();
+        return Etcdutl.ours(line.replaceAll("^etcdutl | +#.*", "").split(" ")).success();
     }
 
     @Test
@@ -190,8 +189,7 @@ class RecoverTest {
             assertThat(process.logTail()).contains("etcdutl recover");
 
             // As a process, to show that the distribution has all that the command needs.
-            assertThat(Command.etcdutl("recover", "--yes", data(cluster, standby))
-                            .success())
+            assertThat(Etcdutl.ours("recover", "--yes", data(cluster, standby)).success())
                     .contains("(m1, learner)", "No usable directory was given of: m0.", "without --replica");
             process.withFlags(cluster.flags(standby, "existing")).start();
             assertThat(cluster.client(standby).status().getIsLearner()).isFalse();

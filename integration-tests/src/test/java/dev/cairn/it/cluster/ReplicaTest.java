@@ -10,6 +10,7 @@ import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -55,6 +56,7 @@ class ReplicaTest {
 
     @Test
     @MostlyWaits
+    @OwnProcesses("freezes a member")
     void shouldNotBeReadyWithoutTheLeaderAndVoteOnlyWhenPromoted() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours())) {
             int number = cluster.addLearner(ours(), "--replica", "--replica-max-lag=2s");

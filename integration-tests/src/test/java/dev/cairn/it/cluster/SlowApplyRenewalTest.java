@@ -9,6 +9,7 @@ import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * a fail point delays a revocation on the leader, for less time than the watchdog allows.
  */
 @Timeout(180)
+@Tag("timed")
 class SlowApplyRenewalTest {
     private static final long TTL = 600;
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
 import java.nio.file.Path;
@@ -77,6 +78,7 @@ class SnapshotCatchUpTest {
     /** The store is replaced while watchers and readers use the member, which was only paused. */
     @ParameterizedTest
     @MethodSource("pairs")
+    @OwnProcesses("freezes a member")
     void shouldCatchUpWhileItServes(boolean leader, boolean lagging) throws Exception {
         try (ProcessCluster cluster = bootstrap(leader, lagging)) {
             Command watch =

@@ -11,6 +11,7 @@ import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.FailPointControl;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -153,6 +155,8 @@ class StallTest {
     }
 
     @Test
+    @OwnProcesses("freezes a member")
+    @Tag("timed")
     void shouldRenewAtTheNewLeaderWhenTheOldOneIsFrozen() {
         try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, ours(), ours(), ours())) {
             int leader = cluster.awaitLeader();

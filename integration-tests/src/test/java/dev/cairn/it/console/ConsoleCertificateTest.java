@@ -2,6 +2,7 @@ package dev.cairn.it.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -60,7 +61,7 @@ class ConsoleCertificateTest {
             server.kill();
             flags.add("--console=read");
             server.withFlags(flags.toArray(String[]::new)).start();
-            Command.etcdutl(
+            Etcdutl.ours(
                             "quota",
                             "set",
                             "/a/",

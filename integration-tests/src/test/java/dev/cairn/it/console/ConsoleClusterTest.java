@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The console of a cluster with two members of Cairn and one of etcd. */
 @Timeout(300)
+@OwnProcesses("freezes a member")
 class ConsoleClusterTest {
     /** From a fault until the top of the page names it. */
     private static final Duration PROMPT = Duration.ofSeconds(10);

@@ -5,8 +5,8 @@ import static dev.cairn.it.kit.KvRequests.txnOf;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.StubClient;
-import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.KeyRange;
@@ -90,7 +90,7 @@ final class Site implements AutoCloseable {
     }
 
     void utl(String arguments) {
-        Command.etcdutl((arguments + " --endpoints=" + server.clientUrl()).split(" "))
+        Etcdutl.ours((arguments + " --endpoints=" + server.clientUrl()).split(" "))
                 .success();
     }
 

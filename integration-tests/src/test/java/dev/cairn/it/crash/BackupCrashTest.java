@@ -8,10 +8,11 @@ import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.it.backup.Backups;
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.kit.WriteLedger;
-import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.format.EtcdRevision;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * on the seed; ranges that were read earlier are compared with restores.
  */
 @Timeout(300)
+@OwnProcesses("kills a member while it writes backups")
 class BackupCrashTest {
     private static final int ROUNDS = Trials.of(3);
     private static final int WRITERS = 6;
@@ -219,7 +221,7 @@ class BackupCrashTest {
     private void checkServed(Path backups, Path program, long revision, Map<String, KeyValue> expected) {
         Path place = directory.resolve("served-" + program.toString().hashCode());
         try (ServerProcess server = ServerProcess.prepare(program, place).reserve()) {
-            Command.etcdutl(
+            Etcdutl.ours(
                             "snapshot",
                             "restore",
                             backups.toString(),

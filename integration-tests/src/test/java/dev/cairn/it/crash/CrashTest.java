@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.kit.StoreHistory;
 import dev.cairn.it.kit.WriteLedger;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dcairn.crash.scale=N} multiplies the number of kills and damages.
  */
 @Timeout(300)
+@OwnProcesses("tests crashes, and files whose damage may crash the JVM")
 class CrashTest {
     private static final int WRITERS = 8;
     private static final int ROUNDS = Trials.of(4);

@@ -3,6 +3,7 @@ package dev.cairn.it.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Goal: scripts find the process by etcd's name, and the signals that etcd ignores do not end it. */
 @EnabledOnOs(OS.LINUX)
 @Timeout(180)
+@OwnProcesses("sends signals")
 class ProcessTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

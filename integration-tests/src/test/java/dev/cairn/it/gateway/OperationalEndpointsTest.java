@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
@@ -67,6 +68,7 @@ class OperationalEndpointsTest {
     }
 
     @Test
+    @OwnProcesses("shows the command line")
     void shouldShowNoValueOfTheCommandLine() throws Exception {
         String[] flags = {"--enable-pprof", "--discovery-user", "HIDDEN", "--discovery-password=HIDDEN"};
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory, flags)) {
@@ -197,6 +199,7 @@ class OperationalEndpointsTest {
     }
 
     @Test
+    @OwnProcesses("shows the command line")
     void shouldServeTheDebugEndpoints() throws Exception {
         try (HttpDuel duel = new HttpDuel(directory, "--enable-pprof")) {
             for (String page : new String[] {

@@ -18,6 +18,7 @@ import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
 import dev.cairn.testing.TcpRelay;
@@ -232,6 +233,7 @@ class ClientFaultsTest {
 
     @Test
     @MostlyWaits
+    @OwnProcesses("freezes members")
     void shouldOutlastFaultsOfItsMembers() throws Exception {
         ProcessCluster cluster = own(ProcessCluster.bootstrap(directory, program, program, program));
         leaveAFrozenMember(cluster);

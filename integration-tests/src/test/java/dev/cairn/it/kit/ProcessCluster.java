@@ -12,6 +12,7 @@ import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.HashKVResponse;
 import dev.cairn.proto.etcdserverpb.MoveLeaderRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +27,7 @@ import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 
 /**
- * The members of one cluster, each a process on this machine. They are numbered from 0 and named {@code m0}, {@code m1}
+ * The members of one cluster, each a {@link ServerProcess}. They are numbered from 0 and named {@code m0}, {@code m1}
  * and so on. Each may run another program. Confined to the test's thread.
  */
 public final class ProcessCluster implements AutoCloseable {
@@ -291,6 +292,22 @@ public final class ProcessCluster implements AutoCloseable {
             // There is already another leader, or the transfer timed out: the caller checks the status and retries.
             client(leader).connection().resetConnectBackoff();
         }
+    }
+
+    /**
+     * Grants a lease of two seconds through one member, and puts a key on it through another. Returns the lease. If it
+     * expires in between, as on a busy machine, another one is granted.
+     */
+    public long putOnBriefLease(int granting, int putting, String key) {
+        return poll("a key on a brief lease")
+                .ignoreExceptionsMatching(e -> Status.fromThrowable(e).getCode() == Status.Code.NOT_FOUND)
+                .until(
+                        () -> {
+                            long lease = client(granting).grant(2);
+                            client(putting).put(key, "v", lease);
+                            return lease;
+                        },
+                        lease -> true);
     }
 
     /** Waits until the digests of all running members are equal. */

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * One server without flags for all tests of a class, which saves a start of a JVM for each. It starts at its first use.
+ * One server without flags for all tests of a class, which saves a start for each. It starts at its first use.
  * After each test, its leases and keys are deleted; after the last one, it is checked for leaks. Confined to one
  * thread, so it does not suit tests with {@code @MostlyWaits}.
  *

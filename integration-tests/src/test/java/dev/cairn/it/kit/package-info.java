@@ -13,7 +13,8 @@
  * <p>The directory is a {@code @TempDir}; {@code ours()} and {@code real()} are in
  * {@link dev.cairn.it.process.Programs}. Give the class a {@code @Timeout}, and wait for conditions, not for times.
  *
- * <p><b>Servers.</b> Each costs the start of a JVM, so take the first of these that suffices:
+ * <p><b>Servers.</b> Most of ours run inside the JVM of the test; see {@link dev.cairn.it.process.OwnProcesses} for the
+ * others. Take the first of these that suffices:
  *
  * <ul>
  *   <li>{@link dev.cairn.it.kit.SharedServer}, in a static field with {@code @RegisterExtension}, for tests that set no
@@ -27,7 +28,7 @@
  * {@link dev.cairn.it.kit.KvRequests} begins the common requests, and {@link dev.cairn.it.kit.OpenCall} reads a stream.
  * {@code ServerProcess.ctl} runs etcdctl.
  *
- * <p><b>Faults.</b> A process can be killed or frozen. {@link dev.cairn.testing.TcpRelay} disturbs the connections to
+ * <p><b>Faults.</b> A server can be killed, and a process also frozen. {@link dev.cairn.testing.TcpRelay} disturbs the connections to
  * one port, and {@link dev.cairn.it.process.Network} the links between members.
  *
  * <p><b>Checks.</b> {@link dev.cairn.it.kit.WriteLedger} records writes with their outcomes, and compares them with a

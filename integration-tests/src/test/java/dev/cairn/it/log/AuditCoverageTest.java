@@ -3,6 +3,7 @@ package dev.cairn.it.log;
 import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
@@ -195,7 +196,7 @@ class AuditCoverageTest {
             assertThat(held.join()).contains("blob");
             assertThat(readiness(server)).isEqualTo("ok\n");
         }
-        Command.etcdutl("audit", "verify", file.toString()).success();
+        Etcdutl.ours("audit", "verify", file.toString()).success();
     }
 
     private String readiness(ServerProcess server) {

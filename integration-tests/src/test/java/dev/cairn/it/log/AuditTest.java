@@ -2,7 +2,9 @@ package dev.cairn.it.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.net.URI;
@@ -41,6 +43,7 @@ class AuditTest {
     }
 
     @Test
+    @OwnProcesses("tests a crash")
     void shouldContainEveryAcknowledgedCallAfterAKill() throws Exception {
         Path file = directory.resolve("audit.log");
         try (ServerProcess server = ServerProcess.start(
@@ -73,7 +76,7 @@ class AuditTest {
             server.await("the expiry", LIMIT, () -> Files.readString(file).contains("LeaseExpiry"));
             assertThat(ctl(server, "del /secrets/a --user=eve:CONFIDENTIAL").err())
                     .contains("permission denied");
-            assertThat(Command.etcdutl("top", "--endpoints=" + server.target(), "--user=eve:CONFIDENTIAL")
+            assertThat(Etcdutl.ours("top", "--endpoints=" + server.target(), "--user=eve:CONFIDENTIAL")
                             .err())
                     .contains("permission denied");
             server.kill();
@@ -94,13 +97,12 @@ class AuditTest {
                         "kind:login,call:Authenticate,subject:name=eve")
                 .containsPattern("user:eve,address:127.0.0.1:\\d+,.*call:DeleteRange.*outcome:PERMISSION_DENIED")
                 .containsPattern("user:root,.*op:delete,key:/secrets/,end:/secrets0.*revision:\\d+,outcome:OK");
-        assertThat(Command.etcdutl("audit", "verify", file.toString()).success())
-                .contains("are intact");
+        assertThat(Etcdutl.ours("audit", "verify", file.toString()).success()).contains("are intact");
         Files.write(
                 file,
                 Files.readAllLines(file).stream()
                         .filter(line -> !line.contains("PERMISSION_DENIED"))
                         .toList());
-        assertThat(Command.etcdutl("audit", "verify", file.toString()).err()).contains(file + ":", "missing");
+        assertThat(Etcdutl.ours("audit", "verify", file.toString()).err()).contains(file + ":", "missing");
     }
 }

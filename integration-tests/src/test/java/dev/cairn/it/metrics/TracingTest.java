@@ -14,6 +14,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.AuthUserGetRequest;
@@ -175,6 +176,7 @@ class TracingTest {
     }
 
     @Test
+    @OwnProcesses("lists the classes of the JVM")
     void shouldLoadNothingWhileItIsOff(@TempDir Path directory) {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory)) {
             String jcmd =

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.KvException;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Goal: damage is found, told from other failures, and leads to a repair where one is possible. */
 @Timeout(400)
+@OwnProcesses("damaged pages may crash the JVM")
 class DamageDetectionTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final String DAMAGED = "\"runbook\":\"docs/operate/runbooks.md#damaged-member\"";

@@ -68,7 +68,7 @@ class MemberCommandTest {
             assertThat(member(setAside).success()).contains("Nothing to set aside");
             assertThat(Etcdutl.ours("recover", lost.dataDirectory().toString()).err())
                     .contains("old-1");
-            String settings = awaiting("add" + self);
+            String settings = member("add" + self).success();
             assertThat(member("add" + self).success()).isEqualTo(settings);
             assertRefused("add" + self.replace("=m2", "=m1"), "has this name or peer URL");
             String toFullDisk = "exec \"$0\" member add" + self + " >/dev/full";
@@ -90,7 +90,7 @@ class MemberCommandTest {
                             "--initial-cluster-state=existing",
                             "--initial-cluster=" + settings.split("\"", -1)[1])
                     .start();
-            String promoted = awaiting("promote" + self);
+            String promoted = member("promote" + self).success();
             assertThat(member("promote m2" + endpoints).success())
                     .isEqualTo(promoted)
                     .doesNotContain(oldId);
@@ -171,7 +171,7 @@ class MemberCommandTest {
             hidden.withFlags("--name=m1", "--advertise-client-urls=" + shared).start();
             String both = " --endpoints=" + shared + "," + hidden.clientUrl();
 
-            assertThat(awaiting("wait" + both).lines()).hasSize(2).allMatch(line -> line.endsWith("serves."));
+            assertThat(member("wait" + both).success().lines()).hasSize(2).allMatch(line -> line.endsWith("serves."));
             assertRefused("wait --wait=0s --endpoints=" + shared, "add its own URL to --endpoints");
             assertRefused("remove m1 --endpoints=" + shared, "cannot tell whether member");
             assertRefused("remove m1" + both, "still serves");
@@ -186,11 +186,6 @@ class MemberCommandTest {
 
     private static Command.Result member(String line) {
         return Etcdutl.ours(("member " + line).split(" "));
-    }
-
-    /** A step that may wait gets its own process, because the tool runs in this JVM for one test at a time. */
-    private static String awaiting(String line) {
-        return inOwnProcess(line).success();
     }
 
     private static Command.Result inOwnProcess(String line) {

@@ -24,6 +24,7 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
+import dev.cairn.testing.Seed;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -140,7 +141,7 @@ final class RawMember implements RaftHost, AutoCloseable {
                 this,
                 new Observer());
         transport = opened;
-        Random random = new Random();
+        Random random = new Random(Seed.choose());
         run(() -> {
             node = new RaftNode(RaftConfig.builder()
                     .id(id)

@@ -1,10 +1,16 @@
 package dev.cairn.it.process;
 
+import dev.cairn.server.ListeningMember;
+import dev.cairn.threads.ThreadOwner;
+import dev.cairn.transport.net.LeakCheck;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
+import io.grpc.netty.shaded.io.netty.util.ResourceLeakDetector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -13,21 +19,21 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * The harness's side of the server's {@code LeakCheck}, for one process. Other programs than Cairn ignore it.
- * Thread-safe.
+ * The harness's side of the server's {@link LeakCheck}. An instance serves one process; other programs than Cairn
+ * ignore it. Members in this JVM share Netty, so their lost buffers are found at the end of the class. Thread-safe.
  *
  * <p>A leak fails the test when that has ended, because an exception from closing one server would leave the others
  * running. Among concurrent tests it fails the first that ends; its stack trace names the one that had the server.
  */
 public final class Leaks {
-    private static final String NETTY = " -Dio.grpc.netty.shaded.io.netty.leakDetection.";
+    private static final String NETTY = "io.grpc.netty.shaded.io.netty.leakDetection.";
 
     /**
      * Tracks every buffer, with the place of its allocation. The level {@code paranoid} finds the same leaks. It also
      * records accesses, for which a server under load takes half as much CPU time again.
      */
-    private static final String OPTIONS =
-            NETTY + "level=simple" + NETTY + "samplingInterval=1" + NETTY + "trackClose=false";
+    private static final Map<String, String> SETTINGS =
+            Map.of(NETTY + "level", "simple", NETTY + "samplingInterval", "1", NETTY + "trackClose", "false");
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Queue<AssertionError> FOUND = new ConcurrentLinkedQueue<>();
@@ -38,7 +44,31 @@ public final class Leaks {
     public Leaks(ProcessBuilder builder, Path parent) throws IOException {
         directory = Files.createTempDirectory(parent, "leak-check").toAbsolutePath();
         builder.environment().put("CAIRN_LEAK_CHECK", directory.toString());
-        builder.environment().merge("CAIRN_JAVA_OPTS", OPTIONS, (own, ours) -> ours + " " + own);
+        SETTINGS.forEach((name, value) -> builder.environment()
+                .merge("CAIRN_JAVA_OPTS", "-D" + name + "=" + value, (own, ours) -> ours + " " + own));
+    }
+
+    /** Tracks the buffers of this JVM until the end of the class. */
+    static void watchBuffers() {
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
+    }
+
+    /** Checks a member in this JVM whose clients are gone. */
+    static void checkAccounts(ListeningMember member, ServerLog log) {
+        try {
+            LeakCheck.awaitIdle(member.server().store().memory())
+                    .ifPresent(leak -> FOUND.add(new AssertionError(leak + "\n" + log.tail())));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Lets Netty report the buffers that members in this JVM have lost, and ends the tracking. */
+    static void checkBuffers() throws InterruptedException {
+        if (ResourceLeakDetector.isEnabled()) {
+            LeakCheck.findLostBuffers();
+            ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
+        }
     }
 
     /** Lets the process cut its clients off and look for leaks. It serves no clients afterwards. */
@@ -90,13 +120,26 @@ public final class Leaks {
 
     /** JUnit finds this extension as a service, and applies it to all tests of the module. */
     public static final class Verdict implements AfterEachCallback, AfterAllCallback {
+        static {
+            // Netty reads these when it is loaded, which is later.
+            SETTINGS.forEach(System::setProperty);
+            ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
+            ByteBufUtil.setLeakListener((type, records) -> {
+                // The record is the stack of the allocation. The clients of tests may drop their buffers.
+                if (records.contains(ThreadOwner.class.getName())) {
+                    FOUND.add(new AssertionError("LEAK: " + type + records));
+                }
+            });
+        }
+
         @Override
         public void afterEach(ExtensionContext context) {
             assertNone();
         }
 
         @Override
-        public void afterAll(ExtensionContext context) {
+        public void afterAll(ExtensionContext context) throws InterruptedException {
+            checkBuffers();
             assertNone();
         }
     }

@@ -53,6 +53,11 @@ public final class Programs {
         return path;
     }
 
+    /** Whether the classes in this JVM may stand in for the program: it is their build, with the profile of tests. */
+    static boolean mayRunHosted(Path program) {
+        return !profile().isEmpty() && program.equals(repository().resolve("bin/etcd"));
+    }
+
     /** Servers of tests end too soon to create the cache, and would each start without it. */
     private static synchronized void prepareClassCache(Path server) {
         if (!hasClassCache) {

@@ -1,19 +1,17 @@
 package dev.cairn.it.process;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import dev.cairn.config.CommandLine;
+import dev.cairn.config.LogSettings;
+import dev.cairn.config.Outcome;
+import dev.cairn.config.ServerConfig;
 import dev.cairn.testing.Ports;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,16 +26,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One server, ours or etcd, with a data directory that is kept when the process ends, so that the server can be stopped
- * or killed and started again. Confined to one thread, except for the thread that reads the log.
+ * or killed and started again. Confined to one thread; any thread may read the log.
+ *
+ * <p>A member of ours runs inside the JVM of the test, as a {@link HostedRun}, unless it needs a process. It does if it
+ * has variables, fail points, a launcher, settings of the log or flags that are refused; if the test has
+ * {@link OwnProcesses}; and if the tests run with the shipped settings or another build.
  *
  * <p>A server is ready when it has logged the corresponding line of etcd. The client port is chosen once and kept over
  * restarts, since clients reconnect to it. Every failure contains the last lines of the log.
  */
 public final class ServerProcess implements AutoCloseable {
-    private static final String READY = "ready to serve client requests";
+    private static final String LOG_FILE = "server.log";
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
     private static final Duration TOOL_LIMIT = Duration.ofMinutes(2);
-    private static final int LOG_LINES_MAX = 200;
 
     private Path binary;
     private final Path directory;
@@ -52,11 +53,10 @@ public final class ServerProcess implements AutoCloseable {
     private boolean controlled;
     private int controlPort;
     private String startTerms = "";
-    private @Nullable Process process;
-    private @Nullable Thread reader;
-    private @Nullable Leaks leaks;
+    private final boolean ownProcess = OwnProcesses.Choice.isWanted();
+    private volatile @Nullable ServerRun run;
+    private volatile @Nullable ServerLog log;
     private boolean frozen;
-    private final Deque<String> log = new ArrayDeque<>();
 
     private ServerProcess(Path binary, Path directory, List<String> flags) {
         this.binary = binary;
@@ -178,16 +178,44 @@ public final class ServerProcess implements AutoCloseable {
      * ended.
      */
     public @Nullable String tryStart(Duration limit) {
-        if (process != null && process.isAlive()) {
+        if (isRunning()) {
             throw new IllegalStateException("already running");
         }
         if (clientPort == 0) {
             clientPort = Ports.next();
             peerPort = Ports.next();
         }
-        List<String> command = new ArrayList<>(launcher);
-        command.addAll(List.of(
-                binary.toString(),
+        frozen = false;
+        ServerLog lines;
+        ServerRun started;
+        try {
+            lines = new ServerLog(Files.createDirectories(directory).resolve(LOG_FILE));
+            log = lines;
+            started = launch(lines);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        run = started;
+        try {
+            CompletableFuture.anyOf(lines.ready(), started.exit()).get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            return lines.ready().isDone()
+                    ? null
+                    : binary + " ended before it was ready, exit code "
+                            + started.exit().join();
+        } catch (ExecutionException e) {
+            throw new AssertionError("Failed to run " + binary + "\n" + logTail(), e.getCause());
+        } catch (TimeoutException e) {
+            kill();
+            return binary + " was not ready after " + limit;
+        } catch (InterruptedException e) {
+            kill();
+            Thread.currentThread().interrupt();
+            throw new AssertionError("Interrupted while starting " + binary, e);
+        }
+    }
+
+    private ServerRun launch(ServerLog lines) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(
                 "--name=default",
                 "--data-dir=" + dataDirectory(),
                 "--listen-client-urls=" + clientUrl(),
@@ -195,56 +223,36 @@ public final class ServerProcess implements AutoCloseable {
                 "--listen-peer-urls=" + peerUrl(),
                 "--initial-advertise-peer-urls=" + peerUrl(),
                 "--initial-cluster=default=" + peerUrl()));
-        command.addAll(peerTls);
-        command.addAll(clientTls);
-        command.addAll(flags);
-        ProcessBuilder builder = Programs.builder(command).redirectErrorStream(true);
-        builder.environment().putAll(variables);
+        arguments.addAll(peerTls);
+        arguments.addAll(clientTls);
+        arguments.addAll(flags);
+        Map<String, String> environment = new HashMap<>(variables);
         if (controlled) {
             controlPort = Ports.next();
-            builder.environment().put("GOFAIL_HTTP", "127.0.0.1:" + controlPort);
+            environment.put("GOFAIL_HTTP", "127.0.0.1:" + controlPort);
         }
         if (!startTerms.isEmpty()) {
-            builder.environment().put("GOFAIL_FAILPOINTS", startTerms);
+            environment.put("GOFAIL_FAILPOINTS", startTerms);
         }
-        CompletableFuture<@Nullable Void> ready = new CompletableFuture<>();
-        Process started;
-        try {
-            Files.createDirectories(directory);
-            synchronized (log) {
-                log.clear();
-            }
-            leaks = new Leaks(builder, directory);
-            frozen = false;
-            started = builder.start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        if (!ownProcess
+                && Programs.mayRunHosted(binary)
+                && launcher.isEmpty()
+                && environment.isEmpty()
+                && CommandLine.read(arguments, Map.of()) instanceof Outcome.Start(ServerConfig config)
+                && config.log().equals(LogSettings.DEFAULT)) {
+            return new HostedRun(config, lines);
         }
-        process = started;
-        reader = new Thread(() -> read(started, ready), "server-log");
-        reader.setDaemon(true);
-        reader.start();
-        try {
-            ready.get(limit.toMillis(), TimeUnit.MILLISECONDS);
-            return null;
-        } catch (ExecutionException e) {
-            join(started);
-            return binary + " ended before it was ready, exit code " + started.exitValue();
-        } catch (TimeoutException e) {
-            kill();
-            return binary + " was not ready after " + limit;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            kill();
-            throw new AssertionError("Interrupted while starting " + binary, e);
-        }
+        List<String> command = new ArrayList<>(launcher);
+        command.add(binary.toString());
+        command.addAll(arguments);
+        ProcessBuilder builder = Programs.builder(command);
+        builder.environment().putAll(environment);
+        return new ChildRun(builder, directory, lines);
     }
 
     /** Runs {@link #tryStart} on a new thread. From now on, {@link #logTail} has no line of an earlier run. */
     public Thread startInBackground(Duration limit) {
-        synchronized (log) {
-            log.clear();
-        }
+        log = null;
         Thread starting = new Thread(() -> tryStart(limit), "server-start");
         starting.start();
         return starting;
@@ -252,11 +260,10 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Sends SIGKILL and waits for the end. */
     public void kill() {
-        Process current = Objects.requireNonNull(process, "never started");
-        // If a launcher does not replace itself with the server, the server is its child process.
-        current.descendants().forEach(ProcessHandle::destroyForcibly);
-        current.destroyForcibly();
-        join(current);
+        ServerRun current = current();
+        current.kill();
+        // Also for a test that has timed out, whose servers must not outlive it.
+        current.exit().join();
     }
 
     /** Sends a signal, such as {@code STOP}. */
@@ -268,35 +275,18 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Sends SIGTERM and waits for the end; returns the exit code as a shell would report it. */
     public int terminate(Duration limit) {
-        Process current = Objects.requireNonNull(process, "never started");
-        // Not Process.destroy, which also closes the pipe, so that the server would fail at its next log line.
-        current.toHandle().destroy();
-        try {
-            if (!current.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-                kill();
-                throw new AssertionError("Still running " + limit + " after SIGTERM\n" + logTail());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new AssertionError("Interrupted while stopping " + binary, e);
+        current().terminate();
+        Integer status = awaitEnd(limit);
+        if (status == null) {
+            kill();
+            throw new AssertionError("Still running " + limit + " after SIGTERM\n" + logTail());
         }
-        join(current);
-        return current.exitValue();
+        return status;
     }
 
     /** Waits until the process ends on its own; returns its exit code, or null if it is still running. */
     public @Nullable Integer awaitEnd(Duration limit) {
-        Process current = Objects.requireNonNull(process, "never started");
-        try {
-            if (!current.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-                return null;
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new AssertionError("Interrupted while waiting for the end of " + binary, e);
-        }
-        join(current);
-        return current.exitValue();
+        return current().awaitExit(limit);
     }
 
     /** Waits until the condition holds; a failure contains the description. */
@@ -321,7 +311,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     public boolean isRunning() {
-        return process != null && process.isAlive();
+        ServerRun current = run;
+        return current != null && !current.exit().isDone();
     }
 
     public Path program() {
@@ -329,7 +320,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     public long pid() {
-        return Objects.requireNonNull(process, "never started").pid();
+        return current().pid();
     }
 
     /** Host and port for gRPC and the tools. */
@@ -367,7 +358,7 @@ public final class ServerProcess implements AutoCloseable {
     /** The log of all runs. */
     public String log() {
         try {
-            return Files.readString(directory.resolve("server.log"));
+            return Files.readString(directory.resolve(LOG_FILE));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -375,59 +366,22 @@ public final class ServerProcess implements AutoCloseable {
 
     /** The last lines of the log of this run. */
     public String logTail() {
-        synchronized (log) {
-            return "--- log of " + binary + " (" + directory + ")\n" + String.join("\n", log);
-        }
+        ServerLog current = log;
+        return "--- log of " + binary + " (" + directory + ")\n" + (current == null ? "" : current.tail());
     }
 
     /** Lets a running server look for {@link Leaks}, unless it is frozen, and kills it. */
     @Override
     public void close() {
-        if (isRunning()) {
-            if (!frozen) {
-                Objects.requireNonNull(leaks).check(Objects.requireNonNull(process));
+        if (run != null) {
+            if (isRunning() && !frozen) {
+                current().checkLeaks();
             }
             kill();
-        } else if (leaks != null) {
-            leaks.collect(logTail());
         }
     }
 
-    private void read(Process from, CompletableFuture<@Nullable Void> ready) {
-        Path file = directory.resolve("server.log");
-        try (BufferedReader lines = new BufferedReader(new InputStreamReader(from.getInputStream(), UTF_8));
-                var copy = Files.newBufferedWriter(file, UTF_8, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                copy.write(line);
-                copy.newLine();
-                copy.flush();
-                synchronized (log) {
-                    if (log.size() == LOG_LINES_MAX) {
-                        log.removeFirst();
-                    }
-                    log.addLast(line);
-                }
-                if (line.contains(READY)) {
-                    ready.complete(null);
-                }
-            }
-        } catch (IOException e) {
-            // The pipe of a killed process breaks; everything read so far is in the log.
-            synchronized (log) {
-                log.addLast("(log cut off: " + e.getMessage() + ")");
-            }
-        }
-        ready.completeExceptionally(new IOException("end of the log"));
-    }
-
-    private void join(Process ended) {
-        try {
-            ended.waitFor();
-            Objects.requireNonNull(reader).join(Duration.ofSeconds(10).toMillis());
-            Objects.requireNonNull(leaks).collect(logTail());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new AssertionError("Interrupted while waiting for the end of " + binary, e);
-        }
+    private ServerRun current() {
+        return Objects.requireNonNull(run, "never started");
     }
 }

@@ -19,9 +19,9 @@ public final class TestSources {
         Files.walkFileTree(root, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-                // A parallel build creates and deletes files in these directories.
+                // A parallel build and the linters create and delete files in these directories.
                 String name = root.relativize(directory).getFileName().toString();
-                return name.equals("target") || name.startsWith(".")
+                return name.equals("target") || name.equals("node_modules") || name.startsWith(".")
                         ? FileVisitResult.SKIP_SUBTREE
                         : FileVisitResult.CONTINUE;
             }

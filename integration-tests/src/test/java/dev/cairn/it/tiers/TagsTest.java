@@ -43,7 +43,7 @@ class TagsTest {
 
     @Test
     void shouldHaveOnlyTagsThatSelectTests() throws IOException {
-        List<String> known = new ArrayList<>(List.of("smoke", "slow", "suite", "long"));
+        List<String> known = new ArrayList<>(List.of("smoke", "slow", "timed", "generated", "suite", "long"));
         known.addAll(matches(PART, Files.readString(Programs.repository().resolve(".ci/long"))));
         for (Path source : TestSources.all()) {
             assertThat(matches(TAG, Files.readString(source)))

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.tls.Authority;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 @Timeout(300)
+@OwnProcesses("measures the memory of the server")
 class SlowLorisTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int EACH = 300;

@@ -8,6 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.sun.net.httpserver.HttpServer;
 import dev.cairn.it.cluster.QuickElection;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -232,6 +233,7 @@ class V2DiscoveryTest {
      * The same flags must result in the same ID, otherwise members of the two implementations could not form a cluster.
      */
     @Test
+    @OwnProcesses("kills a member that waits in a read of a socket")
     void shouldRegisterUnderTheSameId() {
         ServerProcess service = service(false);
         String layout = "discovery/both";

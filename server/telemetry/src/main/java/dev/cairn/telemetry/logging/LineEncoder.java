@@ -26,7 +26,7 @@ import org.slf4j.event.KeyValuePair;
  * <p>The caller is derived from the logger's name: the last part of the package, and the class. Walking the stack for
  * every line would cost more than the rest of the line.
  */
-final class LineEncoder extends EncoderBase<ILoggingEvent> {
+public final class LineEncoder extends EncoderBase<ILoggingEvent> {
     /** There cannot be more loggers than classes. Beyond this number, callers are computed each time. */
     private static final int CALLERS_MAX = 4096;
 
@@ -37,7 +37,7 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
     /** The text of a whole second, cached because consecutive lines mostly share it. */
     private record Second(long epochSecond, String text) {}
 
-    LineEncoder(boolean json) {
+    public LineEncoder(boolean json) {
         this.json = json;
     }
 

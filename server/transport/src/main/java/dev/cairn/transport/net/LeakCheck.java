@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * which is faster than an orderly stop. Neither way depends on TLS, users, namespaces or the settings of the log. The
  * directory has the file {@code due} until the check is done, and the file {@code leaks} if anything was found.
  */
-final class LeakCheck {
+public final class LeakCheck {
     private static final @Nullable String DIRECTORY = System.getenv("CAIRN_LEAK_CHECK");
 
     /** A write that finds no quorum is counted until it times out, after 7 s by default. */
@@ -92,7 +93,7 @@ final class LeakCheck {
     private static void check(@Nullable Subject checked) {
         try {
             if (checked != null) {
-                awaitIdle(checked.plan());
+                awaitIdle(checked.plan()).ifPresent(leak -> append("leaks", leak + "\n"));
             }
             findLostBuffers();
             Files.deleteIfExists(Path.of(DIRECTORY + "/due"));
@@ -103,18 +104,19 @@ final class LeakCheck {
         }
     }
 
-    private static void awaitIdle(MemoryPlan plan) throws InterruptedException {
+    /** Waits until the accounts that clients fill are empty. Returns the report of a leak if they stay filled. */
+    public static Optional<String> awaitIdle(MemoryPlan plan) throws InterruptedException {
         long deadline = System.nanoTime() + LIMIT.toNanos();
         for (Map<String, Long> left; !(left = IdleAccounts.remainders(plan)).isEmpty(); Thread.sleep(2)) {
             if (System.nanoTime() - deadline > 0) {
-                append("leaks", "LEAK: bytes in accounts without clients: " + left + "\n");
-                return;
+                return Optional.of("LEAK: bytes in accounts without clients: " + left);
             }
         }
+        return Optional.empty();
     }
 
     /** Netty reports a lost buffer at the first allocation after the collector has queued the reference to it. */
-    private static void findLostBuffers() throws InterruptedException {
+    public static void findLostBuffers() throws InterruptedException {
         // Other references of the first collection may be queued after ours, but before those of the second.
         for (int collection = 0; collection < 2; collection++) {
             ReferenceQueue<Object> queue = new ReferenceQueue<>();
