@@ -121,6 +121,8 @@
     <!-- Most tests end before optimized code pays for its compilation. .ci/long sets this to the empty string. -->
     <test.jvm.short>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC</test.jvm.short>
     <test.jvm.jdk>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.jdk>
+    <test.jvm.logging>-Dcairn.logging=true</test.jvm.logging>
+    <test.jvm.options>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk} ${test.jvm.logging}</test.jvm.options>
     <!-- Random tests derive their seeds from this text, so that every run has the same cases. -->
     <cairn.seeds>cairn</cairn.seeds>
     <!-- With "all", tests that pass show their output too. -->
@@ -524,7 +526,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.7.0</version>
           <configuration>
-            <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk} -Dcairn.logging=true</argLine>
+            <argLine>${test.jvm.options}</argLine>
             <systemPropertyVariables>
               <cairn.seeds>${cairn.seeds}</cairn.seeds>
               <cairn.output>${cairn.output}</cairn.output>
@@ -694,6 +696,37 @@
             </plugin>
           </plugins>
         </pluginManagement>
+      </build>
+    </profile>
+    <profile>
+      <!-- Writes the command line of each module's tests, with which .ci/queue runs them without Maven. -->
+      <id>queue</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-command</id>
+                <phase>process-test-classes</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <echo file="${project.build.directory}/test-jvm-options"
+                          message="${test.jvm.options} -ea -Dcairn.seeds=${cairn.seeds} -Dcairn.output=${cairn.output}"/>
+                    <!-- The queue starts the module's tests as soon as this file exists. -->
+                    <echo file="${project.build.directory}/test-class-path.new"
+                          message="${toString:maven.test.classpath}"/>
+                    <move file="${project.build.directory}/test-class-path.new"
+                          tofile="${project.build.directory}/test-class-path"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <profile>

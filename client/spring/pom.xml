@@ -18,6 +18,8 @@
     <module.name>dev.cairn.spring</module.name>
     <!-- Spring binds the properties by the names of the parameters. -->
     <maven.compiler.parameters>true</maven.compiler.parameters>
+    <!-- With cairn.logging, the server's classes in a build of all modules would take the log over. -->
+    <test.jvm.logging/>
     <!-- Spring Boot's BOM is not imported: every build of any module would have to download it and its imports. -->
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-integration.version>7.2.1</spring-integration.version>
@@ -112,16 +114,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- With cairn.logging, the server's classes in a build of all modules would take the log over. -->
-          <argLine>${test.jvm.memory} ${test.jvm.short} ${test.jvm.jdk}</argLine>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

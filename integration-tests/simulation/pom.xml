@@ -12,6 +12,11 @@
 
   <artifactId>cairn-simulation</artifactId>
 
+  <properties>
+    <!-- What members log is of no use here; a failed run is explained by its trace. -->
+    <test.jvm.logging>-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider</test.jvm.logging>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.cairn</groupId>
@@ -52,18 +57,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <!-- What members log is of no use here; a failed run is explained by its trace. -->
-            <slf4j.provider>org.slf4j.helpers.NOP_FallbackServiceProvider</slf4j.provider>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>
