@@ -35,7 +35,8 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Runs the member of an {@code etcd} command from its start to its end, with etcd's log lines and exit statuses. It
- * reaches its process only through a {@link ProcessControl}. One thread runs it; its stop and its failures run on others.
+ * reaches its process only through a {@link ProcessControl}. One thread runs it. Its stop and its failures run on
+ * others.
  */
 public final class ServerCommand {
     static final int EXIT_FAILURE = 1;
@@ -102,7 +103,7 @@ public final class ServerCommand {
         }
     }
 
-    /** Runs until the process is stopped. After a repair, the member starts anew in the same process. */
+    /** Runs until the process is stopped. After a repair, the member starts again in the same process. */
     private int serve() throws IOException, StartException, InterruptedException {
         Supervision supervision =
                 new Supervision(config, process::openLoops, new Metrics(), ServerCommand::nextMetrics, this::start);
@@ -110,7 +111,7 @@ public final class ServerCommand {
         if (failure != null) {
             fail(new AtomicBoolean(), "main", failure);
         }
-        if (process.ended().isDone()) {
+        if (failure != null || process.ended().isDone()) {
             return EXIT_FAILURE;
         }
         TimeUnit.NANOSECONDS.sleep(Supervisor.REMOVAL_GRACE_NANOS);
