@@ -30,7 +30,7 @@ class OptionsAreReadTest {
     private static final String CONFIG = ServerConfig.class.getPackageName();
 
     /** Large packages that cannot depend on the options. */
-    private static final Pattern BELOW = Pattern.compile(".*/dev/cairn/(proto|raft|mvcc|bbolt|shaded)/.*");
+    private static final Pattern BELOW = Pattern.compile(".*/dev/cairn/(proto|raft|mvcc|bbolt|client|shaded)/.*");
 
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)

@@ -28,8 +28,8 @@
  * {@link dev.cairn.it.kit.KvRequests} begins the common requests, and {@link dev.cairn.it.kit.OpenCall} reads a stream.
  * {@code ServerProcess.ctl} runs etcdctl.
  *
- * <p><b>Faults.</b> A server can be killed, and a process also frozen. {@link dev.cairn.testing.TcpRelay} disturbs the connections to
- * one port, and {@link dev.cairn.it.process.Network} the links between members.
+ * <p><b>Faults.</b> A server can be killed, and a process also frozen. {@link dev.cairn.testing.TcpRelay} disturbs the
+ * connections to one port, and {@link dev.cairn.it.process.Network} the links between members.
  *
  * <p><b>Checks.</b> {@link dev.cairn.it.kit.WriteLedger} records writes with their outcomes, and compares them with a
  * {@link dev.cairn.it.kit.StoreHistory}. {@link dev.cairn.it.load.Load} runs clients and watchers on a cluster, and

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Gives each member of a test or class a process of its own, which costs seconds of CPU time for each start. It is for
- * tests of what only a process has: a kill in the middle of a write, signals, its heap and descriptors, and the settings of its JVM.
- * See {@link ServerProcess} for the members that get a process anyway.
+ * tests of what only a process has: a kill in the middle of a write, signals, its heap and descriptors, and the
+ * settings of its JVM. See {@link ServerProcess} for the members that get a process anyway.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)

@@ -262,8 +262,11 @@ public final class ServerProcess implements AutoCloseable {
     public void kill() {
         ServerRun current = current();
         current.kill();
-        // Also for a test that has timed out, whose servers must not outlive it.
-        current.exit().join();
+        // An interrupt does not end this wait, so that no server outlives a test that has timed out.
+        current.exit()
+                .copy()
+                .orTimeout(TOOL_LIMIT.toNanos(), TimeUnit.NANOSECONDS)
+                .join();
     }
 
     /** Sends a signal, such as {@code STOP}. */

@@ -5,8 +5,8 @@
  * server with its data directory), {@link dev.cairn.it.process.Command} (a tool that runs to completion),
  * {@link dev.cairn.it.process.Network} (simulated machines for servers, with links that can be cut).
  *
- * <p>Threads: one daemon thread for each running process reads its output. A member inside this JVM has the threads of a
- * server, and one that ends it. Everything else runs on the caller's thread.
+ * <p>Threads: one daemon thread for each running process reads its output. A member inside this JVM has the threads of
+ * a server, and one that ends it. Everything else runs on the caller's thread.
  */
 @NullMarked
 package dev.cairn.it.process;
