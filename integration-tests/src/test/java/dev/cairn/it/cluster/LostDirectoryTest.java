@@ -78,8 +78,9 @@ class LostDirectoryTest {
             assertThat(cluster.values(0, "key")).containsExactly("later");
             assertThat(cluster.member(0).log()).contains("ignoring a member whose data directory is new or restored");
 
-            // The member that was refused has learned nothing from the old cluster.
-            cluster.member(0).kill();
+            // The member that was refused has learned nothing from the old cluster. An orderly stop flushes the store,
+            // whose revision the plan below shows.
+            cluster.member(0).terminate(LIMIT);
             restore(cluster, 1, backup);
             cluster.start(1, 2);
             assertThat(cluster.client(2).status().getHeader().getClusterId()).isEqualTo(clusterId);

@@ -2,13 +2,16 @@ package dev.cairn.it.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+import dev.cairn.config.AuditSettings;
 import dev.cairn.telemetry.logging.LineEncoder;
 import dev.cairn.threads.ThreadOwner;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +34,10 @@ final class HostedLog extends Filter<ILoggingEvent> {
         root.iteratorForAppenders().forEachRemaining(root::detachAppender);
         output.addFilter(new HostedLog());
         root.addAppender(output);
+        // While "etcdutl preflight" runs in this JVM, it switches the root logger off.
+        for (String name : List.of("dev.cairn", AuditSettings.LOGGER)) {
+            root.getLoggerContext().getLogger(name).setLevel(Level.INFO);
+        }
     }
 
     private HostedLog() {}
