@@ -92,7 +92,7 @@ class PrefixQuotaTest {
             Etcdutl.ours("snapshot", "restore", backup.toString(), data).success();
             restored.start();
             // As a process, to show that the distribution has all that a call to a member needs.
-            assertThat(Etcdutl.ours("quota", "list", "--endpoints=" + restored.target())
+            assertThat(Command.etcdutl("quota", "list", "--endpoints=" + restored.target())
                             .success())
                     .containsPattern("/team/ +│ +2 │ +1 │ +2 │ +18 B");
             restored.kill();

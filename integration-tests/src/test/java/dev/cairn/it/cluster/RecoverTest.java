@@ -189,7 +189,8 @@ class RecoverTest {
             assertThat(process.logTail()).contains("etcdutl recover");
 
             // As a process, to show that the distribution has all that the command needs.
-            assertThat(Etcdutl.ours("recover", "--yes", data(cluster, standby)).success())
+            assertThat(Command.etcdutl("recover", "--yes", data(cluster, standby))
+                            .success())
                     .contains("(m1, learner)", "No usable directory was given of: m0.", "without --replica");
             process.withFlags(cluster.flags(standby, "existing")).start();
             assertThat(cluster.client(standby).status().getIsLearner()).isFalse();

@@ -158,9 +158,14 @@ final class HostedRun implements ServerRun, ProcessControl {
         };
     }
 
+    /** A process has had its first flush when a test gets to kill it. A kill of this run waits for this one. */
     @Override
     public void onServing(ListeningMember member) {
-        // The log says that the member is ready.
+        try {
+            member.server().store().flusher().flush();
+        } catch (RuntimeException e) {
+            // A stop has closed the store, or the member's own flush meets the same failure and reports it.
+        }
     }
 
     @Override
