@@ -35,7 +35,7 @@ final class HostedLog extends Filter<ILoggingEvent> {
         output.addFilter(new HostedLog());
         root.addAppender(output);
         // While "etcdutl preflight" runs in this JVM, it switches the root logger off.
-        for (String name : List.of("dev.cairn", AuditSettings.LOGGER)) {
+        for (String name : List.of("dev.cairn", "raft", AuditSettings.LOGGER)) {
             root.getLoggerContext().getLogger(name).setLevel(Level.INFO);
         }
     }

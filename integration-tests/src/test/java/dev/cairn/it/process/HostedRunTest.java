@@ -3,6 +3,7 @@ package dev.cairn.it.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.threads.ThreadOwner;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
 import java.nio.file.Path;
@@ -34,7 +35,8 @@ class HostedRunTest {
                 ServerProcess other = ServerProcess.start(Programs.ours(), directory.resolve("other"));
                 ServerProcess process = ServerProcess.prepare(Programs.ours(), directory.resolve("process"))
                         .withJavaOptions("")) {
-            assertThat(lifeOf(hosted, other)).isEqualTo(lifeOf(process, other));
+            // The tool may silence the log of this JVM at any time.
+            Logs.quietly(() -> assertThat(lifeOf(hosted, other)).isEqualTo(lifeOf(process, other)));
             assertThatThrownBy(hosted::pid).hasMessageContaining("@OwnProcesses");
             assertThat(process.pid()).isPositive();
             assertThat(other.log()).containsOnlyOnce(LINES.getFirst()).doesNotContain(LINES.getLast());
