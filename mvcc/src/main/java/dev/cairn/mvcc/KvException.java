@@ -17,6 +17,8 @@ public final class KvException extends Exception {
         LEASE_NOT_FOUND,
         /** See {@link ResponseReservation}. */
         RESPONSE_TOO_LARGE,
+        /** The writes of a transaction were made, but its {@code PostponedRanges} cannot be read. */
+        RANGES_DROPPED,
         /** See {@code PrefixQuotas}. The message names the prefix and the limit. */
         QUOTA_EXCEEDED,
     }

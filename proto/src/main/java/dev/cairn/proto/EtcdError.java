@@ -31,6 +31,9 @@ public enum EtcdError {
             Status.Code.RESOURCE_EXHAUSTED,
             "etcdserver: not enough memory for the response: pending responses may use a quarter of the heap; "
                     + "request fewer keys at a time, or increase the heap size (-Xmx)"),
+    RANGES_DROPPED(
+            Status.Code.RESOURCE_EXHAUSTED,
+            "the transaction was applied, but its ranges have waited too long to be read; read them separately"),
     CORRUPT(Status.Code.DATA_LOSS, "etcdserver: corrupt cluster"),
 
     LEASE_NOT_FOUND(Status.Code.NOT_FOUND, "etcdserver: requested lease not found"),

@@ -51,14 +51,14 @@ enum PlantedRace {
             Scenario.RESPONSE,
             "is missing",
             new Edit(Sources.STORE + "range/DeferredKeyValues.java", "checkPin();\n        throw", "throw")),
-    /** A compaction comes between a reader's claim of postponed ranges and its view. */
-    VIEW_AFTER_CLAIM(
+    /** A compaction comes between the end of the pin of postponed ranges and their view. */
+    VIEW_AFTER_PIN(
             Scenario.POSTPONED_RANGES,
             "the range",
             new Edit(
                     Sources.STORE + "range/PostponedRanges.java",
-                    "return transactions.remove(ranges) ? state.open() : null;\n            }",
-                    "if (!transactions.remove(ranges)) { return null; } } return state.open();")),
+                    "StoreResponse complete;",
+                    "StoreResponse complete; history.close();")),
     /** A write whose patience has ended starts a batch although another batch has just taken it. */
     WRITE_IN_TWO_BATCHES(
             Scenario.V2_WRITES,

@@ -2,6 +2,7 @@ package dev.cairn.simulation;
 
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.api.Completion;
+import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.PostponedRanges;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.mvcc.store.MvccStore;
@@ -86,7 +87,10 @@ final class SimServices {
             return;
         }
         ranges.deliverTo(completion::complete, failure -> {
-            throw new AssertionError("the ranges of an executed transaction have failed", failure);
+            if (!(failure instanceof KvException refusal) || refusal.reason() != KvException.Reason.RANGES_DROPPED) {
+                throw new AssertionError("the ranges of an executed transaction have failed", failure);
+            }
+            completion.fail(EtcdError.TIMEOUT);
         });
         process.execute(() -> ranges.read(MvccStore.UNSLICED));
     }

@@ -693,7 +693,11 @@ public final class StoreFlusher implements Flusher {
     /** The version before this one is now superseded. If it is a milestone, it must be recorded in {@code hist}. */
     private static void writeMilestone(Version version, WriteTxn txn) {
         Revision previous = version.previous();
-        if (previous != null && Layout.isAfterMilestone(version.state().step())) {
+        if (previous == null || !Layout.isAfterMilestone(version.state().step())) {
+            return;
+        }
+        // A tombstone can be compacted before the version after it is flushed.
+        if (!version.previousTombstone() || txn.get(Layout.REV, Layout.revisionKey(previous)) != null) {
             txn.reserve(Layout.HIST, Layout.histKey(version.state().id(), previous), 1)
                     .put((byte) (version.previousTombstone() ? 1 : 0));
         }

@@ -1,8 +1,10 @@
 package dev.cairn.mvcc.range;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
@@ -12,8 +14,8 @@ import dev.cairn.proto.etcdserverpb.ResponseOp;
 import dev.cairn.proto.etcdserverpb.TxnResponse;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -23,33 +25,34 @@ import org.jspecify.annotations.Nullable;
  * each with its position in the history. Another thread reads them there afterwards, and completes the response.
  *
  * <p><b>Compaction.</b> The transaction has been executed, so its ranges must not fail with COMPACTED. While they wait
- * they hold no view, which would keep old pages and overlays alive. Instead, the apply loop reads them itself before it
- * makes their revision unreadable ({@link ResponseRetention.Factory#readPostponedBefore}). A range that is being read
- * has its view by then, and its key-values were pinned when it was noted.
+ * they hold no view, which would keep old pages and overlays alive. Instead they pin their history, as a
+ * {@link HistoryHolder#RESPONSE}. Clients see a compaction at once, and only the removal waits. If the pin is broken, or
+ * the store is replaced, the response fails with RANGES_DROPPED. The apply loop never reads the ranges.
  *
- * <p><b>Threads.</b> The apply loop fills it. Then any thread may call {@link #read} or {@link #cancel}; the first such
- * call takes effect, and the others return at once.
+ * <p><b>Threads.</b> The apply loop fills it. Then any thread may call {@link #read}, {@link #drop} or
+ * {@link #cancel}; the first such call takes effect, and the others return at once.
  */
 public final class PostponedRanges {
     /** The transactions of one store whose ranges nobody has begun to read. Thread-safe. */
     static final class Waiting {
         private final StoreState state;
+        private final CompactionPins pins;
 
         @GuardedBy("transactions")
         private final Set<PostponedRanges> transactions = new LinkedHashSet<>();
 
-        Waiting(StoreState state) {
+        Waiting(StoreState state, CompactionPins pins) {
             this.state = state;
+            this.pins = pins;
         }
 
-        void readBefore(long revision) {
-            List<PostponedRanges> due;
+        long oldestRevision() {
             synchronized (transactions) {
-                due = transactions.stream()
-                        .filter(ranges -> ranges.oldest < revision)
-                        .toList();
+                return transactions.stream()
+                        .mapToLong(ranges -> ranges.oldest)
+                        .min()
+                        .orElse(Long.MAX_VALUE);
             }
-            due.forEach(ranges -> ranges.read(ReadView.UNSLICED));
         }
 
         private void add(PostponedRanges ranges) {
@@ -64,7 +67,7 @@ public final class PostponedRanges {
             }
         }
 
-        /** Removes it and opens its view in one step, so that no compaction comes in between. Null if it was gone. */
+        /** Removes it and opens its view in one step, so that a compaction sees one of them. Null if it was gone. */
         private @Nullable ReadView take(PostponedRanges ranges) {
             synchronized (transactions) {
                 return transactions.remove(ranges) ? state.open() : null;
@@ -91,6 +94,9 @@ public final class PostponedRanges {
     private long oldest;
 
     private boolean sortsMany;
+
+    /** Null before the transaction has ended. */
+    private CompactionPins.@Nullable Pin history;
 
     PostponedRanges(Waiting waiting, ResponseRetention retention) {
         this.waiting = waiting;
@@ -121,6 +127,7 @@ public final class PostponedRanges {
     /** Called when the transaction's revision has been published. */
     void enqueue(TxnResponse withEmptyRanges) {
         outline = withEmptyRanges;
+        history = waiting.pins.pin(HistoryHolder.RESPONSE, oldest);
         waiting.add(this);
     }
 
@@ -136,7 +143,7 @@ public final class PostponedRanges {
      * Sets who gets the outcome, on the thread that reads the ranges. Call it on the apply loop, before the next entry.
      *
      * @param response sends or closes the complete response
-     * @param failure gets a {@link KvException} for RESPONSE_TOO_LARGE, or what the store or a slice has thrown
+     * @param failure gets a {@link KvException} for RESPONSE_TOO_LARGE or RANGES_DROPPED, or what the store or a slice has thrown
      */
     public void deliverTo(Consumer<StoreResponse> response, Consumer<Throwable> failure) {
         onResponse = response;
@@ -154,6 +161,12 @@ public final class PostponedRanges {
             if (view == null) {
                 return;
             }
+            // Checked after the view was opened: what is removed from now on is still in the view.
+            try (CompactionPins.Pin pin = Objects.requireNonNull(history)) {
+                if (pin.isBroken()) {
+                    throw new KvException(KvException.Reason.RANGES_DROPPED);
+                }
+            }
             complete = retention.complete(fill(outline, view.slicedBy(endSlice)));
         } catch (KvException | RuntimeException | Error e) {
             release();
@@ -161,6 +174,14 @@ public final class PostponedRanges {
             return;
         }
         onResponse.accept(complete);
+    }
+
+    /** Releases everything and delivers RANGES_DROPPED, unless a thread has begun to read. */
+    public void drop() {
+        if (waiting.remove(this)) {
+            release();
+            onFailure.accept(new KvException(KvException.Reason.RANGES_DROPPED));
+        }
     }
 
     /** Releases everything and delivers nothing, unless a thread has begun to read. */
@@ -201,6 +222,7 @@ public final class PostponedRanges {
 
     /** A queue of threads may still refer to this object, so it also lets go of the request and the response. */
     private void release() {
+        Objects.requireNonNull(history).close();
         ranges.clear();
         outline = TxnResponse.getDefaultInstance();
         retention.abandon();

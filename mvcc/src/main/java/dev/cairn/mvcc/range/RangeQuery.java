@@ -133,21 +133,10 @@ public final class RangeQuery {
         }
     }
 
-    /**
-     * The next key-values in key order, at most {@code keysMax}. If there is a sort target, the piece is sorted by it.
-     */
-    RangeResult piece(ReadView view, RangeCursor cursor, long keysMax, long headerRevision, KeyValueCollector list)
+    /** The next key-values in key order, at most {@code keysMax}. */
+    RangeResult piece(RangeCursor cursor, long keysMax, long headerRevision, KeyValueCollector list)
             throws KvException {
-        if (target == SortTarget.KEY) {
-            addInKeyOrder(cursor, keysMax, list);
-        } else {
-            try (SortedKeys sorted = new SortedKeys(view, target, order, 0, list.memory())) {
-                for (long passed = 1; passed <= keysMax && cursor.next(); passed++) {
-                    sorted.offer(cursor, passed, request.getKeysOnly() ? withoutValue(cursor) : null);
-                }
-                addSorted(view, sorted, 0, list);
-            }
-        }
+        addInKeyOrder(cursor, keysMax, list);
         return new RangeResult(headerRevision, 0, false, list.kept(), list.deferred());
     }
 

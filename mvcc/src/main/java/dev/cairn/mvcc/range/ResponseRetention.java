@@ -62,7 +62,7 @@ public final class ResponseRetention {
         private final PostponedRanges.Waiting waiting;
 
         public Factory(StoreState state, CompactionPins pins, MemoryPlan memory) {
-            this.waiting = new PostponedRanges.Waiting(state);
+            this.waiting = new PostponedRanges.Waiting(state, pins);
             this.state = state;
             this.pins = pins;
             this.memory = memory;
@@ -93,9 +93,9 @@ public final class ResponseRetention {
             return evaluate(new ResponseRetention(this, reserved, keptBytesMax, false), evaluation);
         }
 
-        /** Reads the {@link PostponedRanges} that need a revision below this one. Called on the apply loop. */
-        public void readPostponedBefore(long revision) {
-            waiting.readBefore(revision);
+        /** The oldest revision that {@link PostponedRanges} wait to read; {@link Long#MAX_VALUE} if none waits. */
+        public long oldestPostponedRevision() {
+            return waiting.oldestRevision();
         }
 
         private static <T> T evaluate(ResponseRetention retention, Evaluation<T> evaluation) throws KvException {

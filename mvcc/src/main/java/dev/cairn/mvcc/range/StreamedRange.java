@@ -68,7 +68,7 @@ public final class StreamedRange implements RangeReader {
             RangeResult piece = retentionFactory.range(
                     keptBytesMax,
                     memory,
-                    retention -> query.piece(view, cursor, wanted, headerRevision, query.collector(retention, main)));
+                    retention -> query.piece(cursor, wanted, headerRevision, query.collector(retention, main)));
             returned += piece.keyValueCount();
             if (cursor.next()) {
                 remaining = new KeyRange(cursor.key(), remaining.end());

@@ -121,7 +121,7 @@ public final class PartialEntryCleanup {
     private static void restoreIndex(WriteTxn txn, Revision revision, RevisionRecord record) {
         ByteString key = record.fields().key();
         Revision previous = record.previous();
-        KeyState state = before(txn, revision, previous);
+        KeyState state = before(txn, revision, record);
         if (state == null) {
             ReadView.IDX.delete(txn, key);
         } else {
@@ -133,12 +133,17 @@ public final class PartialEntryCleanup {
     }
 
     /** The state of the key before the revision; null if the key had no {@code idx} entry. */
-    private static @Nullable KeyState before(WriteTxn txn, Revision revision, @Nullable Revision previous) {
+    private static @Nullable KeyState before(WriteTxn txn, Revision revision, RevisionRecord removed) {
+        Revision previous = removed.previous();
         if (previous == null) {
             ByteBuffer replaced = txn.get(Layout.STORE, Layout.replacedKey(revision));
             return replaced == null ? null : KeyState.decode(replaced);
         }
         ByteBuffer record = txn.get(Layout.REV, Layout.revisionKey(previous));
+        if (record == null && removed.previousTombstone()) {
+            // A compaction has removed it, together with the key's entry.
+            return null;
+        }
         if (record == null) {
             throw new DamagedStoreException(
                     "revision " + revision + " refers to revision " + previous + ", which is missing");

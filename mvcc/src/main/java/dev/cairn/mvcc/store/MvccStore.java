@@ -525,11 +525,10 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
         if (revision > state.current()) {
             throw new KvException(KvException.Reason.FUTURE_REVISION);
         }
-        retentionFactory.readPostponedBefore(revision);
         accounting.quotas().beforeCompaction(revision);
         tables.put(Table.META, Layout.META_SCHEDULED_COMPACTION, Layout.compaction(revision));
         compactor.request(revision, compacted, whenRemoved);
-        state.compact(revision);
+        state.compact(revision, retentionFactory.oldestPostponedRevision());
         meter.onCompactionScheduled(System.nanoTime() - started);
     }
 
@@ -554,6 +553,16 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
     @Override
     public long stateHash() {
         return Checksums.mix(Checksums.mix(state.hash(), state.current()), Math.max(0, state.compacted()));
+    }
+
+    @Override
+    public long keysHash() {
+        return state.keysHash();
+    }
+
+    @Override
+    public long tableHash(Table table) {
+        return state.tableHash(table);
     }
 
     @Override
@@ -815,7 +824,6 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
             throw new IllegalArgumentException(
                     "new store has applied index " + index + ", expected more than " + appliedIndex);
         }
-        retentionFactory.readPostponedBefore(Long.MAX_VALUE);
         leases.invalidateKeys();
         Backend before = flusher.replace(newer.take(state.failure()), newer.recovered(), pins);
         appliedIndex = index;

@@ -6,6 +6,7 @@ import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.LeaseAttachments;
 import dev.cairn.mvcc.StoreFailedException;
+import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
 import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.range.StoreResponse;
@@ -149,6 +150,12 @@ public interface StoreWrites extends SharedStore, Tables {
      * Members that have applied the same entries have the same hash.
      */
     long stateHash();
+
+    /** The share of the live keys in the {@link ContentHash}, in constant time. */
+    long keysHash();
+
+    /** The share of a small table in the {@link ContentHash}, in constant time. */
+    long tableHash(Table table);
 
     /** The member's note on the terms of the applied entries. It outlasts {@link #replace}. */
     ByteString lineage();

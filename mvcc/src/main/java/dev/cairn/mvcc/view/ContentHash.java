@@ -119,11 +119,15 @@ public final class ContentHash {
                 hash += ofKey(txn, KeyState.decode(scan.value()));
             }
         }
-        for (Table table : TABLES) {
-            try (KeyTable.Scan scan = SmallTables.stored(table).scan(txn, ByteString.EMPTY)) {
-                for (; !scan.atEnd(); scan.next()) {
-                    hash += ofRow(table, scan.key(), ByteString.copyFrom(scan.value()));
-                }
+        return hash + TABLES.stream().mapToLong(table -> ofTable(txn, table)).sum();
+    }
+
+    /** The sum of the terms of one of the {@link #TABLES}. */
+    static long ofTable(ReadTxn txn, Table table) {
+        long hash = 0;
+        try (KeyTable.Scan scan = SmallTables.stored(table).scan(txn, ByteString.EMPTY)) {
+            for (; !scan.atEnd(); scan.next()) {
+                hash += ofRow(table, scan.key(), ByteString.copyFrom(scan.value()));
             }
         }
         return hash;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * no such milestone. This takes one seek and at most {@value Layout#STEPS} steps, regardless of the number of versions.
  *
  * <p><b>Compaction.</b> A view can be read at revision R if R had not been compacted when the view was opened (see
- * {@link StoreState#checkReadable}). Compaction at C &le; R removes no version that is the newest one at R, except
+ * {@link StoreState#checkReadable}), or has been pinned since before that ({@link StoreState#compact}). Compaction at C &le; R removes no version that is the newest one at R, except
  * tombstones, and a missing tombstone means the same. All versions above R are still in the chain, so following it
  * never meets a gap.
  *

@@ -70,7 +70,8 @@ public final class SmallTables implements Tables {
 
     private void change(Table table, ByteString key, @Nullable ByteString value) {
         if (ContentHash.TABLES.contains(table)) {
-            state.addToHash(ContentHash.ofRow(table, key, value) - ContentHash.ofRow(table, key, get(table, key)));
+            state.addToHash(
+                    table, ContentHash.ofRow(table, key, value) - ContentHash.ofRow(table, key, get(table, key)));
         }
         state.overlay().active().put(table, key, value);
     }

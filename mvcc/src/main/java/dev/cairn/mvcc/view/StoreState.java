@@ -5,6 +5,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.KvException.Reason;
 import dev.cairn.mvcc.StoreFailedException;
 import dev.cairn.mvcc.StoreLimits;
+import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.format.DictionaryTable;
@@ -43,8 +44,14 @@ public final class StoreState {
     private volatile long compacted;
     private volatile long keys;
 
-    /** See {@link ContentHash}. Confined to the apply loop. */
+    /** See {@link #chainedFrom}. Confined to the apply loop. */
+    private long chainedFrom;
+
+    /** See {@link ContentHash}. Confined to the apply loop, like its shares. */
     private long hash;
+
+    /** The share of each small table in the hash, by its ordinal. */
+    private final long[] tableHashes = new long[Table.values().length];
 
     // Written under the flusher's lock.
     private volatile long savedBytes;
@@ -61,13 +68,15 @@ public final class StoreState {
         this.compacted = compacted;
         this.keys = keys;
         this.revisions = new RevisionReader(failure);
-        hash = hashOf(backend);
+        chainedFrom = compacted;
+        loadHashes(backend);
         refreshTotals();
     }
 
-    private static long hashOf(BufferedIndex backend) {
+    private void loadHashes(BufferedIndex backend) {
         try (ReadTxn txn = backend.read()) {
-            return ContentHash.recorded(txn).orElseGet(() -> ContentHash.compute(txn));
+            hash = ContentHash.recorded(txn).orElseGet(() -> ContentHash.compute(txn));
+            ContentHash.TABLES.forEach(table -> tableHashes[table.ordinal()] = ContentHash.ofTable(txn, table));
         }
     }
 
@@ -99,8 +108,9 @@ public final class StoreState {
      */
     public Backend replace(BufferedIndex newer, long newCurrent, long newCompacted, long newKeys, CompactionPins pins) {
         Backend before = base.backend();
-        hash = hashOf(newer);
+        loadHashes(newer);
         compacted = Math.max(compacted, newCompacted);
+        chainedFrom = compacted;
         // A reader that pins later finds its revision compacted, and one that sees the new store finds its pin broken.
         pins.breakAll();
         base = emptyBase(newer);
@@ -148,9 +158,29 @@ public final class StoreState {
         return hash;
     }
 
-    /** Called on the apply loop. */
+    /** The share of the live keys in the {@link #hash}. Called on the apply loop. */
+    public long keysHash() {
+        long share = hash;
+        for (long ofTable : tableHashes) {
+            share -= ofTable;
+        }
+        return share;
+    }
+
+    /** The share of a small table in the {@link #hash}. Called on the apply loop. */
+    public long tableHash(Table table) {
+        return tableHashes[table.ordinal()];
+    }
+
+    /** Records the change of a key. Called on the apply loop. */
     public void addToHash(long difference) {
         hash += difference;
+    }
+
+    /** Records the change of a row. Called on the apply loop. */
+    void addToHash(Table table, long difference) {
+        hash += difference;
+        tableHashes[table.ordinal()] += difference;
     }
 
     /** Makes the revision visible to readers. Called on the apply loop. */
@@ -159,9 +189,22 @@ public final class StoreState {
         current = revision;
     }
 
-    /** Makes the history below the revision unreadable. Called on the apply loop. */
-    public void compact(long revision) {
+    /**
+     * Makes the history below the revision unreadable for new reads. Called on the apply loop.
+     *
+     * @param oldestPinned the oldest revision that is pinned for a read which has no view yet
+     */
+    public void compact(long revision, long oldestPinned) {
+        chainedFrom = Math.min(revision, oldestPinned);
         compacted = revision;
+    }
+
+    /**
+     * The revision from which on a key's versions must stay chained across a deletion, because a read may still look for
+     * them. Called on the apply loop.
+     */
+    public long chainedFrom() {
+        return chainedFrom;
     }
 
     /** Opens a view of everything published before the call. Close it. */

@@ -126,11 +126,12 @@ class PausedResponseTest {
                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(DELETE))
                 .build();
         List<DeferredRange> paused = new ArrayList<>();
-        Objects.requireNonNull(store.txn(txn, 0).postponed())
-                .deliverTo(response -> paused.addAll(response.deferred().values()), failure -> fail(failure));
+        PostponedRanges ranges = Objects.requireNonNull(store.txn(txn, 0).postponed());
+        ranges.deliverTo(response -> paused.addAll(response.deferred().values()), failure -> fail(failure));
         store.applied(++index, 1);
 
         AtomicBoolean removed = compact();
+        ranges.read(MvccStore.UNSLICED);
 
         assertThat(WholeRange.decoded(read(paused.get(0)))).isEqualTo(expected);
         store.flusher().finishCompactions();

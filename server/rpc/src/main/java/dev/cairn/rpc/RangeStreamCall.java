@@ -81,7 +81,8 @@ final class RangeStreamCall {
         boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
         boolean unsorted = request.getSortOrder() == RangeRequest.SortOrder.NONE;
         boolean ascending = request.getSortOrder() == RangeRequest.SortOrder.ASCEND;
-        if (!unsorted && !(byKey && ascending)) {
+        // A sort target without an order sorts too. etcd accepts it, and then skips or repeats keys.
+        if (!byKey || !(unsorted || ascending)) {
             return EtcdError.RANGE_STREAM_SORT;
         }
         boolean filtered = request.getMinModRevision() != 0

@@ -9,7 +9,6 @@ import dev.cairn.memory.ResponseLanes;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.PostponedRanges;
 import dev.cairn.mvcc.range.StoreResponse;
-import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.serving.WireMessage;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
@@ -54,8 +53,7 @@ final class WriteCall extends Calls.Forwarding<StoreResponse> {
         try {
             turn.execute(() -> ranges.read(() -> Calls.endSlice(readers, call)));
         } catch (RejectedExecutionException e) {
-            // A refusal would tell the client that nothing was written. So the apply loop reads, and writes slow down.
-            ranges.read(StoreReads.UNSLICED);
+            ranges.drop();
         }
     }
 

@@ -9,6 +9,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -83,7 +84,7 @@ class WriteCallTest {
     }
 
     @Test
-    void shouldReadTheRangeBeforeACompactionRemovesItsRevision() throws Exception {
+    void shouldNeitherSortOnTheApplyLoopNorLoseTheRangeForACompaction() throws Exception {
         var call = apply(sortBetweenTwoPuts());
         store.deleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("key1")).build());
         store.applied(++index, 1);
@@ -91,28 +92,19 @@ class WriteCallTest {
 
         compact(store.currentRevision());
         put("key1", "a key with a new id");
-        awaitReaders();
-
-        assertSortedBetweenThePuts(call);
-    }
-
-    @Test
-    void shouldNotSortOnTheApplyLoopForACompactionOfOlderRevisions() throws Exception {
-        long before = store.currentRevision();
-        var call = apply(sortBetweenTwoPuts());
-
-        compact(before);
         assertThat(call.status).isNull();
-
         awaitReaders();
+
         assertSortedBetweenThePuts(call);
     }
 
     @Test
-    void shouldAnswerAnExecutedTransactionWhenTheReadersAcceptNothing() {
+    void shouldSayThatATransactionWasAppliedWhenTheReadersAcceptNothing() {
         readers.shutdown();
 
-        assertSortedBetweenThePuts(apply(sortBetweenTwoPuts()));
+        assertThat(apply(sortBetweenTwoPuts()).status)
+                .extracting(Status::getDescription)
+                .isEqualTo(EtcdError.RANGES_DROPPED.message());
     }
 
     @Test

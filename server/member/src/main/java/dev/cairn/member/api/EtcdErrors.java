@@ -47,6 +47,7 @@ public final class EtcdErrors {
             case KEY_NOT_FOUND -> EtcdError.KEY_NOT_FOUND;
             case LEASE_NOT_FOUND -> EtcdError.LEASE_NOT_FOUND;
             case RESPONSE_TOO_LARGE -> EtcdError.RESPONSE_TOO_LARGE;
+            case RANGES_DROPPED -> EtcdError.RANGES_DROPPED;
             case QUOTA_EXCEEDED -> throw new IllegalArgumentException("not an error of etcd", refusal);
         };
     }
