@@ -216,6 +216,11 @@ public final class AuthSnapshot {
         return user.getPassword();
     }
 
+    /** The permissions in the row of a role; empty if there is none. */
+    public List<Permission> storedPermissionsOf(String role) {
+        return roles.getOrDefault(role, Role.getDefaultInstance()).getKeyPermissionList();
+    }
+
     /** Why the caller is refused an operation that requires role root; null if it is permitted. */
     public @Nullable AuthError refusalUnlessRoot(AuthInfo who) {
         if (!enabled) {
@@ -286,6 +291,10 @@ public final class AuthSnapshot {
                 continue;
             }
             for (Permission permission : role.getKeyPermissionList()) {
+                if (permission.getKey().isEmpty()) {
+                    // Only old releases of etcd store such a permission, and for etcd it is above all keys.
+                    continue;
+                }
                 KeyRange range = KeyRange.of(permission.getKey(), permission.getRangeEnd());
                 Permission.Type type = permission.getPermType();
                 if (type == Permission.Type.READ || type == Permission.Type.READWRITE) {

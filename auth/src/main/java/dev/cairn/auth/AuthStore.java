@@ -22,7 +22,6 @@ import dev.cairn.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -284,11 +283,11 @@ public final class AuthStore {
     }
 
     /**
-     * Grants a permission to a role. Replaces an existing permission on exactly the same range.
+     * Grants a permission to a role.
      *
      * @throws AuthException PERMISSION_NOT_GIVEN, INVALID_MANAGEMENT for an empty range, or ROLE_NOT_FOUND
      */
-    public void grantPermission(AuthRoleGrantPermissionRequest request) throws AuthException {
+    public void grantPermission(AuthRoleGrantPermissionRequest request, GrantRule rule) throws AuthException {
         if (!request.hasPerm()) {
             throw new AuthException(AuthError.PERMISSION_NOT_GIVEN);
         }
@@ -298,22 +297,9 @@ public final class AuthStore {
             throw new AuthException(AuthError.INVALID_MANAGEMENT);
         }
         Role role = role(request.getName());
-        List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-        int held = 0;
-        while (held < permissions.size()
-                && !sameRange(permissions.get(held), granted.getKey(), granted.getRangeEnd())) {
-            held++;
-        }
-        // A permission type that is not in the enumeration is kept as its number.
-        if (held < permissions.size()) {
-            permissions.set(held, granted);
-        } else {
-            permissions.add(granted);
-            permissions.sort(Comparator.comparing(Permission::getKey, KeyRange.KEY_ORDER));
-        }
         commitRole(role.toBuilder()
                 .clearKeyPermission()
-                .addAllKeyPermission(permissions)
+                .addAllKeyPermission(rule.apply(role.getKeyPermissionList(), granted))
                 .build());
     }
 
@@ -321,7 +307,8 @@ public final class AuthStore {
     public void revokePermission(AuthRoleRevokePermissionRequest request) throws AuthException {
         Role role = role(request.getRole());
         List<Permission> permissions = new ArrayList<>(role.getKeyPermissionList());
-        if (!permissions.removeIf(held -> sameRange(held, request.getKey(), request.getRangeEnd()))) {
+        if (!permissions.removeIf(held ->
+                held.getKey().equals(request.getKey()) && held.getRangeEnd().equals(request.getRangeEnd()))) {
             throw new AuthException(AuthError.PERMISSION_NOT_GRANTED);
         }
         commitRole(role.toBuilder()
@@ -371,10 +358,6 @@ public final class AuthStore {
         List<String> roles = new ArrayList<>(user.getRolesList());
         roles.remove(role);
         return user.toBuilder().clearRoles().addAllRoles(roles).build();
-    }
-
-    private static boolean sameRange(Permission permission, ByteString key, ByteString rangeEnd) {
-        return permission.getKey().equals(key) && permission.getRangeEnd().equals(rangeEnd);
     }
 
     private void commitUser(User user) {

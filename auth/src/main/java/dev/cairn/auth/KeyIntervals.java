@@ -1,10 +1,13 @@
 package dev.cairn.auth;
 
+import com.google.common.base.Supplier;
+import com.google.common.base.Suppliers;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  * request that spans two adjacent grants is within one interval. Immutable.
  */
 final class KeyIntervals {
-    static final KeyIntervals EMPTY = new KeyIntervals(new KeyRange[0]);
-
     /** No two intervals overlap or are adjacent; only the last may have no end. */
     private final KeyRange[] intervals;
 
-    private KeyIntervals(KeyRange[] intervals) {
+    /** Built when the first reversed range is checked, which most clients never send. */
+    private final Supplier<PermissionTree> tree;
+
+    private KeyIntervals(KeyRange[] intervals, List<KeyRange> ranges) {
+        this.tree = Suppliers.memoize(() -> new PermissionTree(ranges));
         this.intervals = intervals;
     }
 
@@ -37,14 +42,14 @@ final class KeyIntervals {
                 merged.add(range);
             }
         }
-        return new KeyIntervals(merged.toArray(new KeyRange[0]));
+        return new KeyIntervals(merged.toArray(new KeyRange[0]), List.copyOf(ranges));
     }
 
-    /**
-     * Whether the set contains the entire range. As in etcd, it contains an empty range, whose end is not after its
-     * start, if it contains the start.
-     */
+    /** Whether the set contains the entire range. For a range without keys, {@link PermissionTree} decides. */
     boolean covers(KeyRange range) {
+        if (range.isEmpty()) {
+            return tree.get().coversReversed(range.start(), Objects.requireNonNull(range.end()));
+        }
         KeyRange interval = intervalOf(range.start());
         if (interval == null) {
             return false;

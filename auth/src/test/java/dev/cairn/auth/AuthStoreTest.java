@@ -191,9 +191,11 @@ class AuthStoreTest {
         assertRefused(AuthError.ROLE_NOT_FOUND, () -> grant("ghost", Permission.Type.READ, "a", ""));
         assertRefused(
                 AuthError.PERMISSION_NOT_GIVEN,
-                () -> store.grantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                        .setName("ghost")
-                        .build()));
+                () -> store.grantPermission(
+                        AuthRoleGrantPermissionRequest.newBuilder()
+                                .setName("ghost")
+                                .build(),
+                        GrantRule.ETCD));
         // The range is checked before the role.
         assertRefused(AuthError.INVALID_MANAGEMENT, () -> grant("ghost", Permission.Type.READ, "c", "a"));
         grant("r1", Permission.Type.READ, "a", "");
@@ -204,10 +206,12 @@ class AuthStoreTest {
         assertRefused(AuthError.INVALID_MANAGEMENT, () -> grant("r1", Permission.Type.READWRITE, "", "\0"));
         assertRefused(AuthError.INVALID_MANAGEMENT, () -> grant("r1", Permission.Type.READ, "", ""));
         grant("r1", Permission.Type.READ, "a", "\0");
-        store.grantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                .setName("r1")
-                .setPerm(Permission.newBuilder().setPermTypeValue(7).setKey(ByteString.copyFromUtf8("d")))
-                .build());
+        store.grantPermission(
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName("r1")
+                        .setPerm(Permission.newBuilder().setPermTypeValue(7).setKey(ByteString.copyFromUtf8("d")))
+                        .build(),
+                GrantRule.ETCD);
         assertThat(store.snapshot().permissionsOf("r1"))
                 .extracting(this::text)
                 .containsExactly("1a", "0a-c", "0a-\0", "7d");
@@ -510,13 +514,15 @@ class AuthStoreTest {
     }
 
     private void grant(String role, Permission.Type type, String key, String end) throws AuthException {
-        store.grantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                .setName(role)
-                .setPerm(Permission.newBuilder()
-                        .setPermType(type)
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setRangeEnd(ByteString.copyFromUtf8(end)))
-                .build());
+        store.grantPermission(
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName(role)
+                        .setPerm(Permission.newBuilder()
+                                .setPermType(type)
+                                .setKey(ByteString.copyFromUtf8(key))
+                                .setRangeEnd(ByteString.copyFromUtf8(end)))
+                        .build(),
+                GrantRule.ETCD);
     }
 
     private void revoke(String role, String key, String end) throws AuthException {

@@ -26,7 +26,7 @@ class KeyIntervalsTest {
         assertThat(set.covers(range("q", ""))).isTrue();
         assertThat(set.covers(range("p", "q\0\0"))).isFalse();
         assertThat(set.covers(range("x", ""))).isFalse();
-        assertThat(KeyIntervals.EMPTY.covers(range("a", ""))).isFalse();
+        assertThat(KeyIntervals.union(List.of()).covers(range("a", ""))).isFalse();
     }
 
     @Test
@@ -80,6 +80,10 @@ class KeyIntervalsTest {
             }
             if (!some) {
                 expected = ranges.stream().anyMatch(range -> range.contains(asked.start()));
+                if (expected && !asked.start().equals(asked.end())) {
+                    // etcd may still refuse a reversed range; see the next test.
+                    return;
+                }
             }
             // A range without end contains keys after all keys of the alphabet.
             if (some && asked.end() == null) {
@@ -87,6 +91,17 @@ class KeyIntervalsTest {
             }
             assertThat(set.covers(asked)).as("%s in %s", asked, ranges).isEqualTo(expected);
         });
+    }
+
+    /** etcd's search for "x" ends at the root of its tree, which lies between the ends of the reversed range. */
+    @Test
+    void shouldRefuseAReversedRangeWhereEtcdDoes() {
+        KeyIntervals behindRoot = KeyIntervals.union(List.of(range("m", "n"), range("w", "z")));
+        KeyIntervals atRoot = KeyIntervals.union(List.of(range("w", "z"), range("m", "n")));
+
+        assertThat(behindRoot.covers(range("x", "a"))).isFalse();
+        assertThat(behindRoot.covers(range("x", "p"))).isTrue();
+        assertThat(atRoot.covers(range("x", "a"))).isTrue();
     }
 
     private static KeyRange random(Random random, List<ByteString> keys) {

@@ -102,13 +102,15 @@ class RequestAuthorizerTest {
     }
 
     private void grant(Permission.Type type, String key, String end) throws AuthException {
-        store.grantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                .setName("r1")
-                .setPerm(Permission.newBuilder()
-                        .setPermType(type)
-                        .setKey(bytes(key))
-                        .setRangeEnd(bytes(end)))
-                .build());
+        store.grantPermission(
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName("r1")
+                        .setPerm(Permission.newBuilder()
+                                .setPermType(type)
+                                .setKey(bytes(key))
+                                .setRangeEnd(bytes(end)))
+                        .build(),
+                GrantRule.ETCD);
     }
 
     private void grantRole(String user, String role) throws AuthException {
@@ -589,10 +591,12 @@ class RequestAuthorizerTest {
                             .setKey(bytes(keys[0]))
                             .setRangeEnd(bytes(keys[1]))
                             .build();
-                    store.grantPermission(AuthRoleGrantPermissionRequest.newBuilder()
-                            .setName("r" + role)
-                            .setPerm(permission)
-                            .build());
+                    store.grantPermission(
+                            AuthRoleGrantPermissionRequest.newBuilder()
+                                    .setName("r" + role)
+                                    .setPerm(permission)
+                                    .build(),
+                            GrantRule.ETCD);
                     permissions.put(keys[0] + "/" + keys[1], permission);
                 }
                 for (Permission permission : granted ? permissions.values() : List.<Permission>of()) {

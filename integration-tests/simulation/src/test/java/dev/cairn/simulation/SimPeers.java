@@ -66,6 +66,11 @@ final class SimPeers implements MemberEnvironment.Peers {
     }
 
     @Override
+    public boolean runsCairn(long memberId) {
+        return true;
+    }
+
+    @Override
     public int activePeers() {
         return (int) others().filter(this::isActive).count();
     }

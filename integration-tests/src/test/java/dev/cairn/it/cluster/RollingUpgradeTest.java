@@ -9,6 +9,7 @@ import dev.cairn.it.kit.StubClient;
 import dev.cairn.it.load.Load;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
+import dev.cairn.proto.authpb.Permission;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Tag("mixes")
 class RollingUpgradeTest {
-    private static final String RELEASE = "861c6863";
+    private static final String RELEASE = "ece3277e";
     private static final Duration BUILD_LIMIT = Duration.ofMinutes(15);
 
     /** The number of requests answered between two steps. */
@@ -74,6 +75,29 @@ class RollingUpgradeTest {
         for (int leader : List.of(member, (member + 1) % 3)) {
             cluster.makeLeader(leader);
             load.awaitMore(RESPONSES, LIMIT);
+        }
+    }
+
+    /** The release replaces a grant that etcd adds to the role, and its entries look like etcd's. */
+    @Test
+    void shouldAgreeOnNarrowedGrantsBeforeDuringAndAfterTheUpgrade() throws IOException {
+        Path old = released();
+        try (ProcessCluster cluster = ProcessCluster.bootstrap(directory, old, old, old)) {
+            RoleChangesTest.grantAndNarrow(cluster.client(0));
+            for (int upgraded = 0; upgraded < 3; upgraded++) {
+                cluster.restartAs(upgraded, ours());
+                for (int member = 0; member < 3; member++) {
+                    cluster.client(member).permit("app", RoleChangesTest.prefix(Permission.Type.READWRITE));
+                    cluster.client(member).permit("app", RoleChangesTest.prefix(Permission.Type.READ));
+                }
+            }
+            cluster.addVoter(ours());
+
+            for (int member = 0; member < cluster.size(); member++) {
+                assertThat(RoleChangesTest.typesOfThePrefix(cluster.client(member)))
+                        .containsExactly(Permission.Type.READ);
+                assertThat(cluster.member(member).log()).doesNotContain("data differs");
+            }
         }
     }
 

@@ -30,8 +30,9 @@ import java.util.Random;
  * equal calls.
  *
  * <p>Excluded are calls without a defined result: lifetimes that could end during the run (a lease with the minimum TTL
- * is revoked by the next call), comparing the order of IDs that each server has chosen, and sorted streams, which are
- * sorted chunk by chunk. So are the calls on which etcd {@linkplain RecreatedKeys loses a key or crashes}.
+ * is revoked by the next call), comparing the order of IDs that each server has chosen, and streams with a sort target
+ * and no order, which only etcd accepts. So are the calls on which etcd {@linkplain RecreatedKeys loses a key or
+ * crashes}.
  */
 final class CallSource {
     static final ByteString OPEN_END = ByteString.copyFrom(new byte[] {0});
@@ -53,7 +54,6 @@ final class CallSource {
     private long revision = 1;
     private long compacted = -1;
     private long named;
-    private boolean endsBehindStarts;
 
     /**
      * @param attachToServersChoice whether keys may also get leases whose IDs the servers have chosen; the hashes of
@@ -63,14 +63,6 @@ final class CallSource {
         this.random = new Random(seed);
         this.attachToServersChoice = attachToServersChoice;
         this.keys = alphabet();
-    }
-
-    /**
-     * From now on, no range ends before its start. Such ranges are excluded in runs with users: whether etcd permits
-     * one, although it cannot contain a key, depends on the structure of its permission tree.
-     */
-    void keepEndsBehindStarts() {
-        endsBehindStarts = true;
     }
 
     static boolean isServersChoice(long leaseName) {
@@ -186,9 +178,7 @@ final class CallSource {
         } else if (dice < 8) {
             return prefixEnd(key);
         }
-        ByteString end = key();
-        boolean behind = ByteString.unsignedLexicographicalComparator().compare(end, key) > 0;
-        return behind || !endsBehindStarts ? end : ByteString.EMPTY;
+        return key();
     }
 
     private static ByteString prefixEnd(ByteString prefix) {

@@ -36,6 +36,7 @@ import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
 import dev.cairn.proto.etcdserverpb.MemberUpdateRequest;
 import dev.cairn.proto.etcdserverpb.MoveLeaderRequest;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
+import dev.cairn.proto.etcdserverpb.TxnRequest;
 import dev.cairn.proto.v3electionpb.CampaignRequest;
 import dev.cairn.proto.v3electionpb.CampaignResponse;
 import dev.cairn.proto.v3electionpb.LeaderKey;
@@ -89,7 +90,6 @@ final class MultiUserCalls {
     MultiUserCalls(CallSource source) {
         this.source = source;
         this.random = source.random();
-        source.keepEndsBehindStarts();
         setUpUsers();
     }
 
@@ -320,6 +320,37 @@ final class MultiUserCalls {
             request.setPerm(permission);
         }
         return new Call(Rpc.ROLE_GRANT_PERMISSION, request.build());
+    }
+
+    /** A grant for the range of an earlier one, or for another range with its key. etcd and Cairn propose it differently. */
+    Call collidingGrant() {
+        if (granted.isEmpty() || source.chance(300)) {
+            return permit(role()).by(ROOT);
+        }
+        AuthRoleGrantPermissionRequest.Builder grant = granted.get(random.nextInt(granted.size())).toBuilder();
+        Permission.Builder permission = grant.getPermBuilder().setPermTypeValue(random.nextInt(3));
+        if (random.nextBoolean()) {
+            permission.setRangeEnd(source.rangeEnd(permission.getKey()));
+        }
+        return new Call(Rpc.ROLE_GRANT_PERMISSION, grant.build(), ROOT);
+    }
+
+    /** A put that depends on the permission for any range, also a reversed one. */
+    Call guardedPut() {
+        TxnRequest.Builder txn = TxnRequest.newBuilder();
+        txn.addCompareBuilder().setKey(source.key()).setRangeEnd(source.key());
+        txn.addSuccessBuilder().getRequestPutBuilder().setKey(source.key());
+        return new Call(Rpc.TXN, txn.addAllFailure(txn.getSuccessList()).build(), speaker());
+    }
+
+    /** Raises or disarms NOSPACE, or an alarm of an unknown type. */
+    Call anyAlarm() {
+        AlarmRequest request = AlarmRequest.newBuilder()
+                .setAction(source.chance(200) ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE)
+                .setMemberID(UNKNOWN_MEMBER)
+                .setAlarmValue(random.nextBoolean() ? AlarmType.NOSPACE_VALUE : UNKNOWN_ENUM_NUMBER + random.nextInt(3))
+                .build();
+        return new Call(Rpc.ALARM, request, ROOT);
     }
 
     private Call revokePermission() {

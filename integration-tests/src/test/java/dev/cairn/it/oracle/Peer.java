@@ -26,7 +26,7 @@ final class Peer implements AutoCloseable {
     private static final long CALL_LIMIT_SECONDS = 30;
 
     private final String name;
-    private final StubClient client;
+    private StubClient client;
     private final LeaseNames leases = new LeaseNames();
     private final Map<String, String> tokens =
             new HashMap<>(Map.of(Call.FORGER, "abcdefghijklmnop.3", Call.MUMBLER, "mumble mumble"));
@@ -37,6 +37,17 @@ final class Peer implements AutoCloseable {
         this.name = name;
         this.fault = fault;
         this.client = StubClient.of(target).withLargeResponses();
+    }
+
+    /** Makes a call through another member of the same cluster, whose client stays open. */
+    Outcome call(Call call, StubClient member) {
+        StubClient own = client;
+        client = member;
+        try {
+            return call(call);
+        } finally {
+            client = own;
+        }
     }
 
     Outcome call(Call call) {

@@ -29,8 +29,8 @@ record StoreServices(
         StateMachine stateMachine = core.stateMachine();
         MemberLeases leases = core.leases();
         Metrics metrics = resources.metrics;
-        Proposer proposer =
-                TracedProposer.of(resources.tracing, new CallerProposer(replication.internalProposer(), access));
+        Proposer proposer = TracedProposer.of(
+                resources.tracing, new CallerProposer(core.accessControl().proposer(), access));
         ReadGate reads = HeldRequests.gate(replication.reads());
         var kv = new KvService(
                 stateMachine.store(),

@@ -77,7 +77,7 @@ final class V2Api implements Extension {
                 new AdminHandlers.Statistics(resources.config.name(), resources.peers.traffic(), counters),
                 users,
                 replication.reads(),
-                core.accessControl().withinMemory(replication.internalProposer()),
+                core.accessControl().withinMemory(core.accessControl().proposer()),
                 Clock.systemDefaultZone());
         Access asRoot = core.accessControl().rootAccess();
         StoreServices store = StoreServices.of(resources, core, asRoot);

@@ -8,6 +8,8 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.AuthMemory;
+import dev.cairn.member.access.GrantProposer;
+import dev.cairn.member.access.LoginProposer;
 import dev.cairn.member.access.RootTokens;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.api.AttachedKeys;
@@ -15,6 +17,8 @@ import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.apply.AuthApplier;
+import dev.cairn.member.history.HistoryGuard;
+import dev.cairn.member.thread.NanoClock;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.store.StoreWrites;
@@ -31,6 +35,7 @@ public final class AccessControl {
     private final ReadGate reads;
     private final Access access;
     private final MemoryAccount memory;
+    private final Proposer proposer;
 
     AccessControl(
             ServerConfig config,
@@ -38,7 +43,8 @@ public final class AccessControl {
             TokenProvider tokens,
             Lessor lessor,
             Replication replication,
-            MemoryAccount memory) {
+            MemoryAccount memory,
+            NanoClock clock) {
         this.memory = memory;
         memory.measure(() -> users.snapshot().heapBytes());
         this.users = users;
@@ -48,6 +54,11 @@ public final class AccessControl {
         authorizer = authorizer(lessor, () -> {});
         reads = replication.reads();
         access = access(tokens, config.clientCertAuth());
+        proposer = new GrantProposer(
+                new LoginProposer(replication.internalProposer(), users, status, clock, replication.requestTimeout()),
+                users,
+                reads,
+                replication::allRunCairn);
     }
 
     /** @param before attaches the keys to their leases, if the caller is allowed to do that */
@@ -83,9 +94,14 @@ public final class AccessControl {
         return tokens;
     }
 
+    /** Proposes the requests of clients, whose headers name their users. */
+    public Proposer proposer() {
+        return proposer;
+    }
+
     /** Returns a proposer that refuses users, roles and permissions for which the heap has no room. */
-    public Proposer withinMemory(Proposer proposer) {
-        return new AuthMemory(proposer, memory);
+    public Proposer withinMemory(Proposer next) {
+        return new AuthMemory(next, memory);
     }
 
     /** For the calls of clients. */
@@ -103,10 +119,15 @@ public final class AccessControl {
         return users.snapshot().revision();
     }
 
-    AuthApplier applier(StoreWrites store) {
+    AuthApplier applier(StoreWrites store, HistoryGuard history) {
         // The apply loop cannot wait until keys are attached to their leases, so it attaches them first: every member
         // must decide alike on this entry and on those after it.
-        return new AuthApplier(users, authorizer(lessor, store::attachAll), tokens, store::currentRevision);
+        return new AuthApplier(
+                users,
+                authorizer(lessor, store::attachAll),
+                tokens,
+                store::currentRevision,
+                history::ruleOfUnmarkedGrant);
     }
 
     /** Removes expired tokens. A periodic duty. */

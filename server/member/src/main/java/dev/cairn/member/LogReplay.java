@@ -1,6 +1,7 @@
 package dev.cairn.member;
 
 import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.GrantRule;
 import dev.cairn.lease.ExpirySink;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.LessorOptions;
@@ -71,7 +72,11 @@ public final class LogReplay {
                 new Alarms(store),
                 new BackendQuota(-1, () -> 0),
                 new AuthApplier(
-                        users, AccessControl.authorizer(lessor, store::attachAll), tokens, store::currentRevision),
+                        users,
+                        AccessControl.authorizer(lessor, store::attachAll),
+                        tokens,
+                        store::currentRevision,
+                        (request, entry) -> GrantRule.ETCD),
                 request -> null,
                 caller -> {},
                 (user, revocation) -> {},

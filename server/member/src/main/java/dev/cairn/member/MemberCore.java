@@ -94,8 +94,8 @@ public final class MemberCore {
 
         replication = new Replication(config, state, users, appliedIndex::get, meter, environment);
         leases = new MemberLeases(config, state.store(), users, replication, meter, environment);
-        access =
-                new AccessControl(config, users, tokens, leases.lessor(), replication, memory.account(MemoryUse.USERS));
+        access = new AccessControl(
+                config, users, tokens, leases.lessor(), replication, memory.account(MemoryUse.USERS), clock);
         history = historyDuty(environment);
         // A new cluster has no version until its first leader has decided one.
         publisher = new MemberPublisher(

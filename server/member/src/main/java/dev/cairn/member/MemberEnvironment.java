@@ -131,6 +131,9 @@ public interface MemberEnvironment extends Replacements.Host {
         @Nullable
         Member longestActive(List<Member> members);
 
+        /** Whether the latest request of that member has shown that it runs Cairn. Any thread. */
+        boolean runsCairn(long memberId);
+
         /** Connects to exactly the other members in this view from now on. Apply loop. */
         void connectTo(Cluster.View view);
 

@@ -146,6 +146,12 @@ public final class Replication {
         return peers;
     }
 
+    /** Whether each other member has shown that it runs Cairn. */
+    boolean allRunCairn() {
+        return cluster.view().members().stream()
+                .allMatch(member -> member.id() == memberId() || peers.runsCairn(member.id()));
+    }
+
     public HistoryGuard history() {
         return history;
     }

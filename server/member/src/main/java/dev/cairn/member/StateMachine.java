@@ -117,7 +117,7 @@ public final class StateMachine {
                         replication.cluster(), config.maxLearners(), replication.control(), snapshots::force),
                 alarms,
                 quota,
-                others.access().applier(store),
+                others.access().applier(store, replication.history()),
                 replication.proposals()::settle,
                 admission::exceeded,
                 environment::leaseEnded,

@@ -4,30 +4,25 @@ import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.CallerIdentity;
+import dev.cairn.member.access.LoginProposer;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.mvcc.range.StoreResponse;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
 /**
  * Adds the caller's identity to each request, so that its permissions can be checked when it is applied. Requests
  * proposed on a thread that is not processing a call have no user, and are refused where a user is required.
  * Thread-safe.
  *
- * <p>An entry with keys is refused if any user has changed since its caller was identified. An entry of the Auth
- * service is not: as in etcd, it only needs a user with role root, whatever has become of that user's password. So
- * these entries take turns. Each is checked after the previous one has its outcome and the member has caught up. Only
- * the calls of root wait for a turn, so no other user can delay them.
+ * <p>An entry with keys is refused if any user has changed since its caller was identified. For an administrator's
+ * request, {@link LoginProposer} makes sure that the login still holds.
  */
 public final class CallerProposer implements Proposer {
     private final Proposer proposer;
     private final Access access;
-
-    /** Completes when the last call that has asked for a turn has its outcome. */
-    private final AtomicReference<CompletableFuture<Boolean>> lastTurn =
-            new AtomicReference<>(CompletableFuture.completedFuture(true));
 
     public CallerProposer(Proposer proposer, Access access) {
         this.proposer = proposer;
@@ -45,27 +40,24 @@ public final class CallerProposer implements Proposer {
         CallerIdentity credentials = caller.credentials();
         Operation operation = Operation.of(request);
         if (operation != null && operation.administersUsers()) {
-            access.checkRoot(credentials, completion.after(root -> proposeInTurn(credentials, request, completion)));
+            proposeAsRoot(credentials, request, completion);
         } else {
             access.identify(credentials, completion.after(who -> proposeAs(who, request, completion)));
         }
     }
 
-    private void proposeInTurn(
+    /** A new password ends a login, but not the proof by a certificate, so the caller is checked again after it. */
+    private void proposeAsRoot(
             CallerIdentity caller, InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {
-        CompletableFuture<Boolean> turn = new CompletableFuture<>();
-        Completion<StoreResponse> endingTurn = Completion.of(
-                applied -> {
-                    turn.complete(true);
-                    completion.complete(applied);
-                },
-                error -> {
-                    turn.complete(true);
-                    completion.fail(error);
-                },
-                completion::isAbandoned);
-        lastTurn.getAndSet(turn)
-                .thenRun(() -> access.checkRoot(caller, endingTurn.after(who -> proposeAs(who, request, endingTurn))));
+        Consumer<EtcdError> onError = error -> {
+            if (error == EtcdError.AUTH_OLD_REVISION && !completion.isAbandoned()) {
+                proposeAsRoot(caller, request, completion);
+            } else {
+                completion.fail(error);
+            }
+        };
+        Completion<StoreResponse> outcome = Completion.of(completion::complete, onError, completion::isAbandoned);
+        access.checkRoot(caller, completion.after(who -> proposeAs(who, request, outcome)));
     }
 
     private void proposeAs(AuthInfo who, InternalRaftRequest.Builder request, Completion<StoreResponse> completion) {

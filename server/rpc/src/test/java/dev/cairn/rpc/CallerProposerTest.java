@@ -21,7 +21,6 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserChangePasswordRequest;
-import dev.cairn.proto.etcdserverpb.AuthUserChangePasswordResponse;
 import dev.cairn.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -33,8 +32,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Goal: no change of users enters the log behind the entry that ends its login. Method: the test stands for the log,
- * and decides when an entry is applied and when a linearizable read ends.
+ * Goal: an administrator is checked again if a login has ended before its request is appended. Method: the test stands
+ * for the log, and decides when a linearizable read ends.
  */
 class CallerProposerTest {
     private record Proposal(InternalRaftRequest request, Completion<StoreResponse> completion) {}
@@ -104,19 +103,13 @@ class CallerProposerTest {
         }
     }
 
-    private void applyNext() throws AuthException {
-        Proposal next = log.remove();
-        users.changePassword(next.request().getAuthUserChangePassword());
-        next.completion().complete(StoreResponse.of(AuthUserChangePasswordResponse.getDefaultInstance()));
-        endReads();
-    }
-
     @Test
     void shouldRefuseAChangeBehindTheOneThatEndsItsLogin() throws AuthException {
-        proposeAs("root", passwordChange("root"));
         proposeAs("root", passwordChange("alice"));
         endReads();
-        applyNext();
+        users.changePassword(passwordChange("root").getAuthUserChangePassword());
+        log.remove().completion().fail(EtcdError.AUTH_OLD_REVISION);
+        endReads();
         assertThat(log).isEmpty();
         assertThat(refusals).containsExactly(EtcdError.INVALID_AUTH_TOKEN);
     }
@@ -131,20 +124,7 @@ class CallerProposerTest {
     }
 
     @Test
-    void shouldProposeEachOfSeveralChangesWhateverBecomesOfTheOthers() throws AuthException {
-        for (int i = 0; i < 3; i++) {
-            proposeAs("root", passwordChange("alice"));
-        }
-        endReads();
-        log.remove().completion().fail(EtcdError.TIMEOUT);
-        endReads();
-        applyNext();
-        applyNext();
-        assertThat(refusals).containsExactly(EtcdError.TIMEOUT);
-    }
-
-    @Test
-    void shouldLetNeitherWritesNorOtherUsersWaitForATurn() {
+    void shouldProposeOnlyTheChangesOfRoot() {
         proposeAs("root", passwordChange("alice"));
         proposeAs("alice", passwordChange("root"));
         endReads();

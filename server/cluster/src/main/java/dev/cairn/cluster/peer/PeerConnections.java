@@ -45,7 +45,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     private final AtomicBoolean toldOfRemoval = new AtomicBoolean();
     private final AppendTraffic traffic;
     private final HeartbeatWatch heartbeats;
-    private final QuotaFence fence;
+    private final EntryFence fence;
     private final PermissionFence permissions;
     private final DirectoryGuard directories;
     private final HistoryGuard history;
@@ -68,7 +68,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             PeerListener listener,
             AppendTraffic traffic,
             HeartbeatWatch heartbeats,
-            QuotaFence fence,
+            EntryFence fence,
             PermissionFence permissions,
             DirectoryGuard directories,
             HistoryGuard history,
@@ -186,6 +186,11 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             snapshot.release(false);
             inbox.snapshotLost(member);
         }
+    }
+
+    @Override
+    public boolean runsCairn(long memberId) {
+        return fence.runsCairn(memberId);
     }
 
     /** Whether the member is connected, and enforces quotas. */

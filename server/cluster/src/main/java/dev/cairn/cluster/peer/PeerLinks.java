@@ -181,7 +181,7 @@ public final class PeerLinks implements AutoCloseable {
                 new PeerMeter(metrics.network, metrics.disk.backendSnapshotDurationSeconds, self),
                 traffic,
                 new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal),
-                new QuotaFence(cluster, quotas),
+                new EntryFence(cluster, quotas, history.own()::lastDoubtfulGrant),
                 permissions,
                 directories,
                 history,

@@ -1,19 +1,14 @@
 package dev.cairn.member.api;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
-import com.google.protobuf.WireFormat;
 import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.raft.message.Entry;
-import dev.cairn.raft.message.EntryType;
 import io.grpc.Status;
-import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -49,11 +44,10 @@ public final class QuotaEntry {
     }
 
     private static InternalRaftRequest.Builder with(int number, ByteString content) {
-        UnknownFieldSet.Field field =
-                UnknownFieldSet.Field.newBuilder().addLengthDelimited(content).build();
-        return InternalRaftRequest.newBuilder()
-                .setUnknownFields(
-                        UnknownFieldSet.newBuilder().addField(number, field).build());
+        return EntryFields.set(
+                InternalRaftRequest.newBuilder(),
+                number,
+                UnknownFieldSet.Field.newBuilder().addLengthDelimited(content));
     }
 
     /** Null for other requests. */
@@ -79,24 +73,8 @@ public final class QuotaEntry {
         return request.getUnknownFields().hasField(EXEMPTIONS);
     }
 
-    /** Whether the entry changes a quota. Does not parse the request. */
-    public static boolean is(Entry entry) {
-        if (entry.type() != EntryType.NORMAL) {
-            return false;
-        }
-        CodedInputStream in = entry.data().newCodedInput();
-        try {
-            for (int tag = in.readTag(); tag != 0 && in.skipField(tag); tag = in.readTag()) {
-                int number = WireFormat.getTagFieldNumber(tag);
-                if (number >= BASIC && number <= EXEMPTIONS) {
-                    return true;
-                }
-            }
-            return false;
-        } catch (IOException e) {
-            // Not a request at all, which the apply step reports.
-            return false;
-        }
+    static boolean isField(int number) {
+        return number >= BASIC && number <= EXEMPTIONS;
     }
 
     /**

@@ -103,10 +103,16 @@ public final class Alarms {
         return false;
     }
 
+    /** As in etcd, a type that is not in the enumeration is kept as its number. */
+    static AlarmMember of(long memberId, int type) {
+        return AlarmMember.newBuilder()
+                .setMemberID(memberId)
+                .setAlarmValue(type)
+                .build();
+    }
+
     /** Raises the alarm. Idempotent. */
-    AlarmMember activate(long memberId, AlarmType type) {
-        AlarmMember alarm =
-                AlarmMember.newBuilder().setMemberID(memberId).setAlarm(type).build();
+    AlarmMember activate(AlarmMember alarm) {
         if (!active.contains(alarm)) {
             List<AlarmMember> next = new ArrayList<>(active);
             next.add(alarm);
@@ -115,21 +121,19 @@ public final class Alarms {
             changes.incrementAndGet();
             active = List.copyOf(next);
             tables.put(Table.ALARM, alarm.toByteString(), ByteString.EMPTY);
-            listener.onAlarm(memberId, type, true);
+            listener.onAlarm(alarm.getMemberID(), alarm.getAlarm(), true);
         }
         return alarm;
     }
 
     /** Disarms the alarm. Returns whether it was active. */
-    boolean deactivate(long memberId, AlarmType type) {
-        AlarmMember alarm =
-                AlarmMember.newBuilder().setMemberID(memberId).setAlarm(type).build();
+    boolean deactivate(AlarmMember alarm) {
         if (!active.contains(alarm)) {
             return false;
         }
         active = active.stream().filter(a -> !a.equals(alarm)).toList();
         tables.delete(Table.ALARM, alarm.toByteString());
-        listener.onAlarm(memberId, type, false);
+        listener.onAlarm(alarm.getMemberID(), alarm.getAlarm(), false);
         return true;
     }
 

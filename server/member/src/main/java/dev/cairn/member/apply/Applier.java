@@ -23,6 +23,7 @@ import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaRefusal;
+import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmResponse;
 import dev.cairn.proto.etcdserverpb.AlarmType;
@@ -361,10 +362,11 @@ public final class Applier {
     private AlarmResponse alarm(AlarmRequest request) {
         AlarmResponse.Builder response = AlarmResponse.newBuilder();
         AlarmType type = request.getAlarm();
+        AlarmMember alarm = Alarms.of(request.getMemberID(), request.getAlarmValue());
         switch (request.getAction()) {
             case GET -> response.addAllAlarms(alarms.list(type));
             case ACTIVATE -> {
-                if (type != AlarmType.NONE && type != AlarmType.UNRECOGNIZED) {
+                if (type != AlarmType.NONE) {
                     // Each refused write repeats the alarm.
                     if (!alarms.isActive(request.getMemberID(), type)) {
                         LOG.atWarn()
@@ -373,14 +375,12 @@ public final class Applier {
                                 .addKeyValue("from", Long.toHexString(request.getMemberID()))
                                 .log();
                     }
-                    response.addAlarms(alarms.activate(request.getMemberID(), type));
+                    response.addAlarms(alarms.activate(alarm));
                 }
             }
             case DEACTIVATE -> {
-                if (type != AlarmType.UNRECOGNIZED && alarms.deactivate(request.getMemberID(), type)) {
-                    response.addAlarmsBuilder()
-                            .setMemberID(request.getMemberID())
-                            .setAlarm(type);
+                if (alarms.deactivate(alarm)) {
+                    response.addAlarms(alarm);
                     LOG.atWarn()
                             .setMessage("alarm disarmed")
                             .addKeyValue("alarm", type)

@@ -5,8 +5,10 @@ import dev.cairn.auth.AuthError;
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.GrantRule;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.member.access.TokenProvider;
+import dev.cairn.member.api.EntryFields;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthDisableResponse;
@@ -46,9 +48,21 @@ public final class AuthApplier {
     private final RequestAuthorizer authorizer;
     private final TokenProvider tokens;
     private final LongSupplier revision;
+    private final UnmarkedGrants unmarked;
+
+    /** Chooses the rule for a grant whose entry names none. */
+    public interface UnmarkedGrants {
+        GrantRule ruleOf(long requestId, long index);
+    }
 
     /** @param revision the current revision of the key store, for response headers */
-    public AuthApplier(AuthStore store, RequestAuthorizer authorizer, TokenProvider tokens, LongSupplier revision) {
+    public AuthApplier(
+            AuthStore store,
+            RequestAuthorizer authorizer,
+            TokenProvider tokens,
+            LongSupplier revision,
+            UnmarkedGrants unmarked) {
+        this.unmarked = unmarked;
         this.store = store;
         this.authorizer = authorizer;
         this.tokens = tokens;
@@ -70,7 +84,7 @@ public final class AuthApplier {
         }
         MessageLite answer = read(request);
         if (answer == null) {
-            answer = change(request);
+            answer = change(request, index);
         }
         return answer;
     }
@@ -120,7 +134,7 @@ public final class AuthApplier {
         return null;
     }
 
-    private @Nullable MessageLite change(InternalRaftRequest request) throws AuthException {
+    private @Nullable MessageLite change(InternalRaftRequest request, long index) throws AuthException {
         if (request.hasAuthEnable()) {
             store.enable();
             LOG.atInfo().log("enabled authentication");
@@ -153,10 +167,10 @@ public final class AuthApplier {
             store.revokeRole(request.getAuthUserRevokeRole());
             return AuthUserRevokeRoleResponse.newBuilder().setHeader(header()).build();
         }
-        return changeRole(request);
+        return changeRole(request, index);
     }
 
-    private @Nullable MessageLite changeRole(InternalRaftRequest request) throws AuthException {
+    private @Nullable MessageLite changeRole(InternalRaftRequest request, long index) throws AuthException {
         if (request.hasAuthRoleAdd()) {
             store.addRole(request.getAuthRoleAdd());
             return AuthRoleAddResponse.newBuilder().setHeader(header()).build();
@@ -166,7 +180,10 @@ public final class AuthApplier {
             return AuthRoleDeleteResponse.newBuilder().setHeader(header()).build();
         }
         if (request.hasAuthRoleGrantPermission()) {
-            store.grantPermission(request.getAuthRoleGrantPermission());
+            GrantRule rule = request.getUnknownFields().hasField(EntryFields.REPLACING_GRANT)
+                    ? GrantRule.REPLACING
+                    : unmarked.ruleOf(request.getHeader().getID(), index);
+            store.grantPermission(request.getAuthRoleGrantPermission(), rule);
             return AuthRoleGrantPermissionResponse.newBuilder()
                     .setHeader(header())
                     .build();

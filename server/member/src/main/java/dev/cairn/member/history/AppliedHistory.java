@@ -28,7 +28,7 @@ public final class AppliedHistory {
     static final int INDEXES_MAX = 1 << 14;
 
     /** The state after one entry. The fields are those of {@link Position}. */
-    record Mark(long hash, long sum, long since) {}
+    record Mark(long hash, long parts, long sum, long since) {}
 
     private final StoreWrites store;
     private final Cluster cluster;
@@ -46,10 +46,17 @@ public final class AppliedHistory {
     @GuardedBy("lock")
     private final long[] sums = new long[INDEXES_MAX];
 
+    /** A ring like {@link #sums}, with the bytes of each {@link StatePart}. */
+    @GuardedBy("lock")
+    private final long[] parts = new long[INDEXES_MAX];
+
     @GuardedBy("lock")
     private final Position.Builder newest = Position.newBuilder();
 
     private volatile long appliedIndex;
+
+    /** See {@link #lastDoubtfulGrant}. Written by the apply loop. */
+    private volatile long lastDoubtfulGrant;
 
     // The hash of the membership changes only with the view. Confined to the apply loop.
     private Cluster.@Nullable View hashedView;
@@ -65,6 +72,7 @@ public final class AppliedHistory {
         Lineage replayed = new Lineage(store.lineage(), applied, stateHash());
         committed.forEach(replayed::add);
         lineageAfterReplay = replayed.encode();
+        lastDoubtfulGrant = applied.index();
         replayEnd = applied.index() + committed.size();
         newest.setIndex(-1).setSince(applied.index());
         applied(applied.index(), applied.term());
@@ -82,6 +90,7 @@ public final class AppliedHistory {
     /** Called after an entry or a snapshot has been applied. */
     public void applied(long index, long term) {
         long hash = stateHash();
+        long bytes = StatePart.bytesOf(store, membersHash);
         synchronized (lock) {
             if (index != newest.getIndex() + 1) {
                 newest.setSince(index).setSum(0);
@@ -92,10 +101,12 @@ public final class AppliedHistory {
             newest.setIndex(index)
                     .setTerm(term)
                     .setHash(hash)
+                    .setParts(bytes)
                     .setSum(newest.getSum() + hash)
                     .setRevision(store.currentRevision())
                     .setKeys(store.keys());
             sums[slot(index)] = newest.getSum();
+            parts[slot(index)] = bytes;
             appliedIndex = index;
         }
     }
@@ -117,6 +128,18 @@ public final class AppliedHistory {
 
     private static int slot(long index) {
         return (int) (index % INDEXES_MAX);
+    }
+
+    /**
+     * Up to this index, a grant that names no rule may have been applied by another rule than etcd's, because an earlier
+     * build has proposed or applied it. A member that replays it could get another result.
+     */
+    public long lastDoubtfulGrant() {
+        return lastDoubtfulGrant;
+    }
+
+    void doubtGrant(long index) {
+        lastDoubtfulGrant = index;
     }
 
     /** The state after the last applied entry. */
@@ -169,7 +192,7 @@ public final class AppliedHistory {
                 return null;
             }
             long sum = sums[slot(index)];
-            return new Mark(index == since ? sum : sum - sums[slot(index - 1)], sum, since);
+            return new Mark(index == since ? sum : sum - sums[slot(index - 1)], parts[slot(index)], sum, since);
         }
     }
 }

@@ -39,9 +39,12 @@ public final class DivergedException extends Exception {
     private static String message(long localId, Position own, List<PeerHistory> majority) {
         long index =
                 majority.stream().mapToLong(PeerHistory::differenceIndex).min().orElseThrow();
+        String parts = StatePart.describe(
+                majority.stream().mapToLong(PeerHistory::differingParts).reduce(0, (one, other) -> one | other));
         String cause = isForked(majority)
                 ? forkAt(index)
-                : "its data differs from the majority's at log index " + index + ". Its files are unchanged";
+                : "its data differs from the majority's at log index " + index
+                        + (parts.isEmpty() ? "" : ", in " + parts) + ". Its files are unchanged";
         String theirs = majority.stream()
                 .map(peer -> MemberIdentity.hex(peer.id()) + " has " + describe(peer.position()))
                 .collect(Collectors.joining("; "));

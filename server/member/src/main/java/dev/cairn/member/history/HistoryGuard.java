@@ -3,7 +3,9 @@ package dev.cairn.member.history;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.cairn.auth.GrantRule;
 import dev.cairn.member.api.Runbook;
+import dev.cairn.member.loop.RequestIds;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
@@ -109,6 +111,7 @@ public final class HistoryGuard {
         Member self = cluster.view().member(cluster.localId());
         HistoryReport.Builder report = HistoryReport.newBuilder()
                 .setFormat(FORMAT)
+                .setMarksGrants(true)
                 .setMember(cluster.localId())
                 .setVoter(self != null && !self.learner())
                 .setPosition(own.position())
@@ -203,6 +206,7 @@ public final class HistoryGuard {
                 .setMessage("ignoring a member whose data differs; see " + Runbook.DIFFERENT_DATA.link())
                 .addKeyValue("remote-peer-id", MemberIdentity.hex(peer.id()))
                 .addKeyValue("differs-at-index", peer.differenceIndex())
+                .addKeyValue("differs-in", StatePart.describe(peer.differingParts()))
                 .addKeyValue("different-entries", peer.isForked())
                 .addKeyValue("remote-peer-has", DivergedException.describe(peer.position()))
                 .addKeyValue("local-member-has", DivergedException.describe(own.position()))
@@ -310,6 +314,21 @@ public final class HistoryGuard {
             return Stream.concat(peers.values().stream().map(PeerHistory::state), reported)
                     .toList();
         }
+    }
+
+    /**
+     * The rule for a grant that names none. It is etcd's, unless an earlier build has proposed the grant during a rolling
+     * upgrade: that applies every grant by its own rule. Apply loop only.
+     */
+    public GrantRule ruleOfUnmarkedGrant(long requestId, long index) {
+        synchronized (lock) {
+            if (peers.values().stream()
+                    .allMatch(peer -> peer.marksGrants() || !RequestIds.isOf(requestId, peer.id()))) {
+                return GrantRule.ETCD;
+            }
+        }
+        own.doubtGrant(index);
+        return GrantRule.REPLACING;
     }
 
     /** While this is set, the member helps to elect nobody, itself included. */

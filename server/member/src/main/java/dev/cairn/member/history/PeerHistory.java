@@ -26,6 +26,8 @@ final class PeerHistory {
      */
     private long differsIndex;
 
+    private long differingParts;
+
     /** Follows from the stored lineages, so it ends if the right files are put back. */
     private long forkIndex;
 
@@ -53,6 +55,7 @@ final class PeerHistory {
             return;
         }
         differsIndex = viewOf(localId).getDiffersIndex();
+        differingParts = viewOf(localId).getDifferingParts();
         Position theirs = report.getPosition();
         AppliedHistory.Mark ours = own.at(theirs.getIndex());
         if (differsIndex != 0 || ours == null) {
@@ -67,6 +70,7 @@ final class PeerHistory {
                 && before.difference() != now.difference();
         if (hasDrifted || ours.hash() != theirs.getHash()) {
             differsIndex = theirs.getIndex();
+            differingParts = theirs.getParts() == 0 ? 0 : theirs.getParts() ^ ours.parts();
         } else {
             matchedIndex = Math.max(matchedIndex, theirs.getIndex());
         }
@@ -87,7 +91,8 @@ final class PeerHistory {
                 .setSeenIndex(seenIndex)
                 .setMatchedIndex(matchedIndex)
                 .setForkIndex(forkIndex)
-                .setDiffersIndex(differsIndex);
+                .setDiffersIndex(differsIndex)
+                .setDifferingParts(differingParts);
         return (isForked() ? summary.setPosition(position()) : summary).build();
     }
 
@@ -132,6 +137,15 @@ final class PeerHistory {
     /** An index at or before which the members began to differ; 0 if no difference is known. */
     long differenceIndex() {
         return isForked() ? forkIndex : differsIndex;
+    }
+
+    /** See {@link StatePart#describe}. */
+    long differingParts() {
+        return differingParts;
+    }
+
+    boolean marksGrants() {
+        return report.getMarksGrants();
     }
 
     /** Whether this process has found the same state in the peer, and no difference since. */

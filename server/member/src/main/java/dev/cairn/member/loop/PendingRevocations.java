@@ -1,12 +1,9 @@
 package dev.cairn.member.loop;
 
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.WireFormat;
+import dev.cairn.member.api.EntryFields;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
-import dev.cairn.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -39,19 +36,11 @@ public final class PendingRevocations {
         }
     }
 
-    /** Skips all other fields, so the cost does not depend on the size of the request. */
     private void addIfRevocation(Entry entry) {
-        CodedInputStream in = entry.data().newCodedInput();
-        try {
-            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-                if (WireFormat.getTagFieldNumber(tag) == InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER) {
-                    indexes.put(LeaseRevokeRequest.parseFrom(in.readBytes()).getID(), entry.index());
-                    return;
-                }
-                in.skipField(tag);
-            }
-        } catch (IOException e) {
-            // A malformed entry revokes nothing. The apply loop reports it.
+        InternalRaftRequest request =
+                EntryFields.parseIfHas(entry.data(), number -> number == InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER);
+        if (request != null) {
+            indexes.put(request.getLeaseRevoke().getID(), entry.index());
         }
     }
 }

@@ -79,6 +79,7 @@ public final class RaftLoop implements Duty {
     /** Configuration changes wait apart, so that they hold no other proposal up. */
     private final ForwardedProposals forwardedChanges;
 
+    private final LoginFence logins = new LoginFence();
     private final HeartbeatTimer heartbeats;
     private long nextTickNanos;
     private SoftState softState = new SoftState(0, RaftRole.FOLLOWER);
@@ -377,11 +378,15 @@ public final class RaftLoop implements Duty {
 
     private int proposeForwarded(long nowNanos) {
         // The core drops only malformed ones, as etcd's does.
-        int work = !forwarded.isEmpty() && mayPropose() ? forwarded.drainTo(raft::step, nowNanos) : 0;
+        int work = !forwarded.isEmpty() && mayPropose() ? forwarded.drainTo(this::stepForwarded, nowNanos) : 0;
         if (!forwardedChanges.isEmpty() && mayPropose() && !raft.isApplyingConfChange()) {
             work += forwardedChanges.drainTo(raft::step, nowNanos);
         }
         return work;
+    }
+
+    private void stepForwarded(Message proposal) {
+        raft.step(softState.role() == RaftRole.LEADER ? logins.admit(proposal) : proposal);
     }
 
     private int propose(long nowNanos) {
@@ -398,6 +403,9 @@ public final class RaftLoop implements Duty {
             return work;
         }
         List<ByteString> batch = parts.proposals().take(limits.roundProposalsMax(), limits.roundBytesMax(), nowNanos);
+        if (softState.role() == RaftRole.LEADER) {
+            batch.replaceAll(logins::admit);
+        }
         if (!batch.isEmpty()) {
             requireAccepted(raft.propose(batch));
         }
@@ -440,8 +448,10 @@ public final class RaftLoop implements Duty {
             parts.reads().granted(read.requestContext(), read.index());
         }
         if (softState.role() == RaftRole.LEADER) {
-            if (ready.storageAppend() != null) {
+            if (ready.storageAppend() != null
+                    && !ready.storageAppend().entries().isEmpty()) {
                 parts.revocations().appended(ready.storageAppend().entries());
+                logins.appended(lastIndex(ready.storageAppend()));
             }
             FailPoint.RAFT_BEFORE_LEADER_SEND.hit();
         }
@@ -518,6 +528,9 @@ public final class RaftLoop implements Duty {
     private void changeRole(SoftState next, long nowNanos) {
         boolean leaderChanged = next.leader() != softState.leader();
         softState = next;
+        if (next.role() == RaftRole.LEADER) {
+            logins.elected();
+        }
         parts.status().leader(next.leader());
         publishSolo();
         if (leaderChanged) {

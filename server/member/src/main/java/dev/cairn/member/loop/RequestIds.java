@@ -37,6 +37,11 @@ public final class RequestIds {
         this.suffix = new AtomicLong((start & ((1L << START_BITS) - 1)) << COUNTER_BITS);
     }
 
+    /** Whether this member may have generated the ID. */
+    public static boolean isOf(long id, long memberId) {
+        return (id & ~SUFFIX_MASK) == memberId << (START_BITS + COUNTER_BITS);
+    }
+
     public long next() {
         return prefix | (suffix.incrementAndGet() & SUFFIX_MASK);
     }

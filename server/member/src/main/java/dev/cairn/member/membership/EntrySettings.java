@@ -1,7 +1,7 @@
 package dev.cairn.member.membership;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
+import dev.cairn.member.api.EntryFields;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.raft.message.ConfChangeType;
@@ -22,17 +22,6 @@ import dev.cairn.raft.message.ConfChangeType;
  * @param leaseTtlSecondsMin the shortest TTL that is granted
  */
 public record EntrySettings(int learnersMax, long leaseTtlSecondsMin) {
-    /** The number follows those of the entries for quotas. */
-    private static final int FINAL_TTL_FIELD = 30_004;
-
-    private static final UnknownFieldSet FINAL_TTL = UnknownFieldSet.newBuilder()
-            .addField(
-                    FINAL_TTL_FIELD,
-                    UnknownFieldSet.Field.newBuilder()
-                            .addLengthDelimited(ByteString.EMPTY)
-                            .build())
-            .build();
-
     /** Writes the settings that concern a request into it. */
     public void writeInto(InternalRaftRequest.Builder request) {
         if (request.hasLeaseGrant()) {
@@ -40,7 +29,7 @@ public record EntrySettings(int learnersMax, long leaseTtlSecondsMin) {
             if (grant.getTTL() < leaseTtlSecondsMin) {
                 request.setLeaseGrant(grant.toBuilder().setTTL(leaseTtlSecondsMin));
             }
-            request.setUnknownFields(FINAL_TTL);
+            EntryFields.mark(request, EntryFields.FINAL_TTL);
         }
     }
 
@@ -51,6 +40,6 @@ public record EntrySettings(int learnersMax, long leaseTtlSecondsMin) {
 
     /** Whether the proposer of a grant has raised its TTL to the minimum. */
     public static boolean hasFinalTtl(InternalRaftRequest request) {
-        return request.getUnknownFields().hasField(FINAL_TTL_FIELD);
+        return request.getUnknownFields().hasField(EntryFields.FINAL_TTL);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.GrantRule;
 import dev.cairn.auth.LeaseKeys;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.config.CommandLine;
@@ -109,7 +110,12 @@ final class ApplyFixture implements AutoCloseable {
                 new ClusterChanges(new Cluster(new MemberIdentity(1, 1), store), 1, control, () -> {}),
                 alarms,
                 quota,
-                new AuthApplier(users, new RequestAuthorizer(leaseKeys), tokens, store::currentRevision),
+                new AuthApplier(
+                        users,
+                        new RequestAuthorizer(leaseKeys),
+                        tokens,
+                        store::currentRevision,
+                        (request, entry) -> GrantRule.ETCD),
                 id -> id == 0 ? null : proposer,
                 caller -> {
                     noSpaceAlarmsProposed++;

@@ -51,7 +51,7 @@ class NoSpaceAlarmReleaseTest {
 
     @BeforeEach
     void raise() {
-        alarms.activate(SELF, AlarmType.NOSPACE);
+        alarms.activate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
     }
 
     @AfterEach
@@ -99,7 +99,7 @@ class NoSpaceAlarmReleaseTest {
         waiting.get(0).fail(EtcdError.TIMEOUT);
         after(1, 100);
         assertThat(proposed).hasSize(2);
-        alarms.deactivate(SELF, AlarmType.NOSPACE);
+        alarms.deactivate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         waiting.get(1).complete(StoreResponse.of(AlarmResponse.getDefaultInstance()));
         after(10, 100);
         assertThat(proposed).hasSize(2);
@@ -113,13 +113,13 @@ class NoSpaceAlarmReleaseTest {
 
     @Test
     void shouldDisarmTheAlarmAfterARefusedRequest() {
-        alarms.deactivate(SELF, AlarmType.NOSPACE);
+        alarms.deactivate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         after(1, 100);
         inUse = 999;
         assertThat(quota.hasRoomFor(PUT)).isFalse();
         // The store is emptied before the next check, and the alarm is proposed but not yet applied.
         after(1, 100);
-        alarms.activate(SELF, AlarmType.NOSPACE);
+        alarms.activate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         after(4, 100);
         assertThat(proposed).isEmpty();
         after(1, 100);
@@ -129,28 +129,28 @@ class NoSpaceAlarmReleaseTest {
     @Test
     void shouldForgetThatItWasFullOnceThereIsRoomWithoutAnAlarm() {
         after(1, 1000);
-        alarms.deactivate(SELF, AlarmType.NOSPACE);
+        alarms.deactivate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         after(5, 100);
-        alarms.activate(SELF, AlarmType.NOSPACE);
+        alarms.activate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         after(60, 100);
         assertThat(proposed).isEmpty();
     }
 
     @Test
     void shouldDisarmAnAlarmThatIsAppliedSecondsAfterTheStoreWasFull() {
-        alarms.deactivate(SELF, AlarmType.NOSPACE);
+        alarms.deactivate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         after(10, 1000);
         after(3, 100);
-        alarms.activate(SELF, AlarmType.NOSPACE);
+        alarms.activate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         after(2, 100);
         assertThat(proposed).hasSize(1);
     }
 
     @Test
     void shouldKeepAlarmsOfOtherMembersAndTypes() {
-        alarms.deactivate(SELF, AlarmType.NOSPACE);
-        alarms.activate(OTHER, AlarmType.NOSPACE);
-        alarms.activate(SELF, AlarmType.CORRUPT);
+        alarms.deactivate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
+        alarms.activate(Alarms.of(OTHER, AlarmType.NOSPACE_VALUE));
+        alarms.activate(Alarms.of(SELF, AlarmType.CORRUPT_VALUE));
         after(1, 1000);
         after(60, 100);
         assertThat(proposed).isEmpty();
@@ -168,10 +168,10 @@ class NoSpaceAlarmReleaseTest {
     void shouldReportActiveAlarmsAndEveryChange() {
         List<String> heard = new ArrayList<>();
         Alarms reporting = new Alarms(store, (member, type, raised) -> heard.add(member + " " + type + " " + raised));
-        reporting.activate(SELF, AlarmType.NOSPACE);
-        reporting.activate(OTHER, AlarmType.CORRUPT);
-        reporting.deactivate(SELF, AlarmType.NOSPACE);
-        reporting.deactivate(SELF, AlarmType.NOSPACE);
+        reporting.activate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
+        reporting.activate(Alarms.of(OTHER, AlarmType.CORRUPT_VALUE));
+        reporting.deactivate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
+        reporting.deactivate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         assertThat(heard).containsExactly("7 NOSPACE true", "8 CORRUPT true", "7 NOSPACE false");
     }
 

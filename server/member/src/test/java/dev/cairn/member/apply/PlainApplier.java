@@ -1,6 +1,7 @@
 package dev.cairn.member.apply;
 
 import dev.cairn.auth.AuthStore;
+import dev.cairn.auth.GrantRule;
 import dev.cairn.auth.RequestAuthorizer;
 import dev.cairn.auth.UserTokens;
 import dev.cairn.lease.Lessor;
@@ -28,7 +29,8 @@ public final class PlainApplier {
                 new AuthStore(store, UserTokens.STATELESS),
                 new RequestAuthorizer(new NoLeaseKeys()),
                 TokenProviders.none(),
-                store::currentRevision);
+                store::currentRevision,
+                (request, entry) -> GrantRule.ETCD);
         return new Applier(
                 store,
                 lessor,

@@ -74,16 +74,16 @@ class ReplicaGuardTest {
     void shouldGoOnIfTheVotersAreFullToo() {
         member.apply(put("k", "v"));
         run(2);
-        member.alarms.activate(VOTER, AlarmType.NOSPACE);
+        member.alarms.activate(Alarms.of(VOTER, AlarmType.NOSPACE_VALUE));
         run(60);
-        member.alarms.deactivate(VOTER, AlarmType.NOSPACE);
+        member.alarms.deactivate(Alarms.of(VOTER, AlarmType.NOSPACE_VALUE));
         run(60);
 
         // An alarm that is disarmed between two checks counts as well.
         member.apply(put("k", "v"));
         run(2);
-        member.alarms.activate(VOTER, AlarmType.NOSPACE);
-        member.alarms.deactivate(VOTER, AlarmType.NOSPACE);
+        member.alarms.activate(Alarms.of(VOTER, AlarmType.NOSPACE_VALUE));
+        member.alarms.deactivate(Alarms.of(VOTER, AlarmType.NOSPACE_VALUE));
         run(60);
     }
 

@@ -66,9 +66,9 @@ class StoreAdmissionTest {
     @Test
     void shouldRaiseAnAlarmAgainWhoseDisarmingWasNotAppliedYet() {
         member.bytesInUse = 999;
-        member.alarms.activate(SELF, AlarmType.NOSPACE);
+        member.alarms.activate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         assertThat(admission.admits(grant(1, 60), refusals::add)).isFalse();
-        member.alarms.deactivate(SELF, AlarmType.NOSPACE);
+        member.alarms.deactivate(Alarms.of(SELF, AlarmType.NOSPACE_VALUE));
         assertRefusedAfterAlarm();
     }
 

@@ -1,7 +1,7 @@
 package dev.cairn.storage.directory;
 
 import dev.cairn.files.Directories;
-import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.api.EntryFields;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
@@ -145,9 +145,9 @@ public final class EtcdExport {
                 throw new StartException("the store ends at entry " + applied.index() + ", but the log in " + wal
                         + " has the entries after " + start.index() + " up to " + log.lastIndex());
             }
-            if (tail.unappliedEntries().stream().anyMatch(QuotaEntry::is)) {
-                throw new StartException("the log has a change of a prefix quota that is not applied yet; start the"
-                        + " member, remove all quotas with 'etcdutl quota delete', and stop it again");
+            if (tail.unappliedEntries().stream().anyMatch(EntryFields::isOnlyForCairn)) {
+                throw new StartException("the log has a change of a prefix quota or of a role that is not applied yet;"
+                        + " start the member, remove all quotas with 'etcdutl quota delete', and stop it again");
             }
             if (applied.index() == start.index()) {
                 return;

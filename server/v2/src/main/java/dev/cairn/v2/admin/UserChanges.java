@@ -67,7 +67,7 @@ final class UserChanges {
     }
 
     private void plan(Requester who, Planner planner, CompletableFuture<HttpResponse> response) {
-        // The password was checked before this member had caught up.
+        // The password was checked before this member had caught up. The proposer checks each entry again.
         if (who.kind() == Requester.Kind.USER && store.snapshot().hasRevoked(who.identity())) {
             response.complete(Replies.noCredentials());
             return;
@@ -114,7 +114,7 @@ final class UserChanges {
             case USER_NOT_FOUND, ROLE_NOT_FOUND -> Replies.refusal(AuthRefusal.notFound(error.message()));
             case PASSWORD_TOO_LONG, NO_PASSWORD_USER, INVALID_AUTH_MANAGEMENT, USER_EMPTY, ROLE_EMPTY ->
                 Replies.refusal(AuthRefusal.badRequest(error.message()));
-            case PERMISSION_DENIED -> Replies.noCredentials();
+            case PERMISSION_DENIED, AUTH_OLD_REVISION -> Replies.noCredentials();
             case TOO_MANY_REQUESTS -> Replies.refusal(503, error.message());
             default -> Replies.internalError(error);
         };

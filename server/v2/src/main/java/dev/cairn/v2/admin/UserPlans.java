@@ -101,15 +101,6 @@ final class UserPlans {
                     AuthRefusal.badRequest("User not updated. Use grant/revoke/password to update the user."));
         }
         List<InternalRaftRequest.Builder> changes = new ArrayList<>();
-        if (!requested.password().isEmpty()) {
-            changes.add(InternalRaftRequest.newBuilder()
-                    .setAuthUserChangePassword(PasswordRequests.hashed(
-                            AuthUserChangePasswordRequest.newBuilder()
-                                    .setName(name)
-                                    .setPassword(requested.password())
-                                    .build(),
-                            hasher)));
-        }
         roles.stream().filter(role -> !before.contains(role)).forEach(role -> changes.add(grant(name, role)));
         before.stream()
                 .filter(role -> !roles.contains(role))
@@ -119,6 +110,16 @@ final class UserPlans {
                         .setAuthUserRevokeRole(AuthUserRevokeRoleRequest.newBuilder()
                                 .setName(name)
                                 .setRole(role))));
+        // Last, because it may end the login on which the other changes rely.
+        if (!requested.password().isEmpty()) {
+            changes.add(InternalRaftRequest.newBuilder()
+                    .setAuthUserChangePassword(PasswordRequests.hashed(
+                            AuthUserChangePasswordRequest.newBuilder()
+                                    .setName(name)
+                                    .setPassword(requested.password())
+                                    .build(),
+                            hasher)));
+        }
         UserRecord after = new UserRecord(name, "", List.copyOf(roles), List.of(), List.of());
         return new Plan(changes, Replies.value(200, after.json()));
     }

@@ -2,6 +2,7 @@ package dev.cairn.cluster.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.member.api.EntryFields;
 import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -11,6 +12,7 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.cairnpb.PrefixQuota;
+import dev.cairn.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RequestHeader;
@@ -22,7 +24,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-class QuotaFenceTest {
+class EntryFenceTest {
     private static final long PEER = 2;
     private static final PrefixQuota BASIC =
             PrefixQuota.newBuilder().setMaxKeys(1).build();
@@ -33,12 +35,13 @@ class QuotaFenceTest {
     private static final Message SNAPSHOT = to(MessageType.SNAP).build();
 
     private final MvccStore store = MvccStore.open(StoreOptions.of(new MemoryBackend.Disk()));
-    private final QuotaFence fence;
+    private final EntryFence fence;
+    private long lastDoubtfulGrant;
 
-    QuotaFenceTest() {
+    EntryFenceTest() {
         Cluster cluster = new Cluster(new MemberIdentity(1, 1), store);
         cluster.add(new Member(PEER, List.of("http://127.0.0.1:2380"), false, "peer", List.of()));
-        fence = new QuotaFence(cluster, store.quotas());
+        fence = new EntryFence(cluster, store.quotas(), () -> lastDoubtfulGrant);
     }
 
     private void set(PrefixQuota quota) throws KvException {
@@ -90,6 +93,22 @@ class QuotaFenceTest {
         assertThat(fence.excludes(PEER)).isFalse();
         assertThat(changes).map(fence::outgoing).isEqualTo(changes);
         assertThat(fence.outgoing(SNAPSHOT)).isSameAs(SNAPSHOT);
+    }
+
+    @Test
+    void shouldReplaceOnlyTheGrantsThatAMemberCouldApplyDifferently() {
+        InternalRaftRequest.Builder grant = InternalRaftRequest.newBuilder()
+                .setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.getDefaultInstance());
+        Message unmarked = append(grant);
+        Message marked = append(EntryFields.mark(grant, EntryFields.REPLACING_GRANT));
+        List<Message> all = List.of(PUT, unmarked, marked);
+
+        fence.report(PEER, true);
+        assertThat(all).map(fence::outgoing).containsExactly(PUT, unmarked, SNAPSHOT);
+        fence.report(PEER, false);
+        assertThat(all).map(fence::outgoing).isEqualTo(all);
+        lastDoubtfulGrant = 1;
+        assertThat(all).map(fence::outgoing).containsExactly(PUT, SNAPSHOT, marked);
     }
 
     private static Message append(InternalRaftRequest.Builder request) {

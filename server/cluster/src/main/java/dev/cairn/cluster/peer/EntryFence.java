@@ -1,6 +1,7 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.api.EntryFields;
+import dev.cairn.member.history.AppliedHistory;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.raft.message.Message;
@@ -9,26 +10,28 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the quotas of prefixes away from members that run etcd, which would apply writes that the others refuse.
- * Thread-safe.
+ * Keeps entries away from members that would apply them differently, and sends a snapshot in their place. Thread-safe.
  *
  * <ul>
- *   <li>While a quota is in force, no message goes to such a member or is taken from it.
- *   <li>Afterwards it gets a snapshot in place of the first entry that changes a quota. So it skips the part of the log
- *       in which writes were refused.
- *   <li>A member that has not yet shown what it runs gets neither such an entry nor a snapshot with quotas.
+ *   <li>etcd gets no entry that is {@linkplain EntryFields#isOnlyForCairn only for Cairn}. A member that has not yet
+ *       shown what it runs gets neither such an entry nor a snapshot with quotas.
+ *   <li>While a quota of a prefix is in force, no message goes to etcd or is taken from it, because it would apply writes
+ *       that the others refuse. The snapshot afterwards lets it skip that part of the log.
+ *   <li>No member gets a {@linkplain AppliedHistory#lastDoubtfulGrant doubtful grant}.
  * </ul>
  */
-public final class QuotaFence {
-    private static final Logger LOG = LoggerFactory.getLogger(QuotaFence.class);
+public final class EntryFence {
+    private static final Logger LOG = LoggerFactory.getLogger(EntryFence.class);
 
     private final Cluster cluster;
     private final PrefixQuotas quotas;
+    private final LongSupplier lastDoubtfulGrant;
 
     /** What the latest request of each member has shown. */
     private final Map<Long, Boolean> etcdByMember = new ConcurrentHashMap<>();
@@ -36,7 +39,8 @@ public final class QuotaFence {
     /** The members whose exclusion was logged. */
     private final Set<Long> logged = ConcurrentHashMap.newKeySet();
 
-    public QuotaFence(Cluster cluster, PrefixQuotas quotas) {
+    public EntryFence(Cluster cluster, PrefixQuotas quotas, LongSupplier lastDoubtfulGrant) {
+        this.lastDoubtfulGrant = lastDoubtfulGrant;
         this.cluster = cluster;
         this.quotas = quotas;
     }
@@ -77,22 +81,31 @@ public final class QuotaFence {
     /** The message to send in place of this one, which is usually the same; null for none. */
     @Nullable
     Message outgoing(Message message) {
-        if (runsCairn(message.to())) {
-            return message;
-        }
-        if (excludes(message.to()) || message.type() == MessageType.SNAP && !allowsSnapshot(message.to())) {
+        long to = message.to();
+        if (excludes(to) || message.type() == MessageType.SNAP && !allowsSnapshot(to)) {
             return null;
         }
-        if (message.type() != MessageType.APP || message.entries().stream().noneMatch(QuotaEntry::is)) {
+        if (message.type() != MessageType.APP || !hasFencedEntry(message)) {
             return message;
         }
         // The core learns from the response where the member stands, as after any append.
-        return runsEtcd(message.to())
+        return etcdByMember.containsKey(to)
                 ? Message.builder(MessageType.SNAP)
                         .from(message.from())
-                        .to(message.to())
+                        .to(to)
                         .term(message.term())
                         .build()
                 : null;
+    }
+
+    private boolean hasFencedEntry(Message append) {
+        boolean runsCairn = runsCairn(append.to());
+        long doubtful = lastDoubtfulGrant.getAsLong();
+        if (runsCairn && append.index() >= doubtful) {
+            return false;
+        }
+        return append.entries().stream()
+                .anyMatch(entry -> (entry.index() <= doubtful && EntryFields.isUnmarkedGrant(entry))
+                        || (!runsCairn && EntryFields.isOnlyForCairn(entry)));
     }
 }
