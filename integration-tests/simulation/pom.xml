@@ -35,7 +35,7 @@
     </dependency>
     <dependency>
       <groupId>dev.cairn</groupId>
-      <artifactId>cairn-peers</artifactId>
+      <artifactId>cairn-cluster</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

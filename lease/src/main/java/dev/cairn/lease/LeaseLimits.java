@@ -17,6 +17,8 @@ package dev.cairn.lease;
  * @param leasesPerLock the leases that a scan examines before it releases the lock
  * @param keyWaitersMax the most calls that wait until the keys are attached; more are refused
  * @param expiredRenewalsMax the most renewals that wait for the revocation of their lease; more are refused
+ * @param streamRenewalsMax the most renewals of one stream that are read and not answered
+ * @param aheadRenewalsMax the most renewals of all streams together that are read behind an unanswered one
  */
 public record LeaseLimits(
         int directKeys,
@@ -30,7 +32,9 @@ public record LeaseLimits(
         int spreadFromLeases,
         int leasesPerLock,
         int keyWaitersMax,
-        int expiredRenewalsMax) {
+        int expiredRenewalsMax,
+        int streamRenewalsMax,
+        int aheadRenewalsMax) {
     public static final LeaseLimits DEFAULT = new LeaseLimits(
             /* directKeys= */ 8,
             /* keyValueBytesMax= */ 4096,
@@ -43,5 +47,7 @@ public record LeaseLimits(
             /* spreadFromLeases= */ 1000,
             /* leasesPerLock= */ 256,
             /* keyWaitersMax= */ 10_000,
-            /* expiredRenewalsMax= */ 10_000);
+            /* expiredRenewalsMax= */ 10_000,
+            /* streamRenewalsMax= */ 1024,
+            /* aheadRenewalsMax= */ 8192);
 }

@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * <p>One lock guards the changes of role, the wheel and the planned checkpoints. Under it only
  * the sink is called, which does not block and whose own lock is the last one taken. Invariant under the lock: a lease
  * is in the wheel exactly when it is in the map and the lessor is primary. Its slot is due at most one tick after the
- * earlier of its expiry and its checkpoint or, for an expired lease, after its next offer.
+ * earlier of its expiry and its checkpoint or, for a lease past its expiry, after its next offer or scan.
  *
  * <h2>Keys</h2>
  *
@@ -77,6 +77,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every {@code nowNanos} is a reading of one clock like {@link System#nanoTime}. Internally, times count from the
  * lessor's creation, so that the longest TTL, 285 years, cannot overflow. A reading before the creation counts as zero.
+ *
+ * <p>A lease does not age while renewals may not get through ({@link ClockStops}): while the member reports that it
+ * {@linkplain #holdExpiry holds some up}, and while it fails to {@linkplain #tick show that it runs}. Such a lease
+ * outlives its expiry, and meanwhile has a remaining TTL of 0.
  *
  * <h2>Bounds</h2>
  *
@@ -150,6 +154,17 @@ public final class Lessor implements LeaseAttachments {
 
     private BooleanSupplier leads = () -> true;
     private final LongSupplier skippedNanos;
+
+    /** Written under its own lock, because a change of role holds the lessor's for long. */
+    private volatile ClockStops stops = ClockStops.NONE;
+
+    private final Object stopsLock = new Object();
+
+    /** Null before the first {@link #tick}. Written after {@link #stops}, and read before it. */
+    private volatile @Nullable Tick lastTick;
+
+    /** The times are readings of the clock, without its jumps. */
+    private record Tick(long atNanos, long nextByNanos) {}
 
     /** Confined to the expiry duty. */
     private long nextScanNanos;
@@ -313,7 +328,7 @@ public final class Lessor implements LeaseAttachments {
             lease.checkpointOffered &= checkpoint.seconds() > 0;
             lease.inherited &= checkpoint.seconds() > 0;
             ExpiryWheel wheel = this.wheel;
-            if (wheel != null && !lease.isExpired(elapsed(nowNanos))) {
+            if (wheel != null && !lease.isExpired(timeOf(lease, nowNanos))) {
                 planCheckpoint(lease, elapsed(nowNanos));
                 file(wheel, lease);
             }
@@ -445,14 +460,16 @@ public final class Lessor implements LeaseAttachments {
             return Renewal.UNKNOWN;
         }
         long now = elapsed(nowNanos);
-        if (lease.isExpired(now)) {
+        long leaseTime = timeOf(lease, nowNanos);
+        // Marks the lease, so that a later stop of the clock cannot revive it while the caller awaits its revocation.
+        if (lease.expire(leaseTime)) {
             return Renewal.EXPIRED;
         }
         FailPoint.BEFORE_CHECKPOINT_IN_LEASE_RENEW.hit();
         if (lease.spread) {
-            endSpread(lease, now);
+            endSpread(lease, now, leaseTime);
         }
-        if (!lease.renew(now, later(now, lease.ttlSeconds))) {
+        if (!lease.renew(leaseTime, later(now, lease.ttlSeconds))) {
             return Renewal.EXPIRED;
         }
         // The expiry is written before this check; the expiry duty marks its offer before it reads the expiry. So no
@@ -478,16 +495,55 @@ public final class Lessor implements LeaseAttachments {
     public void extend(long id, long nowNanos) {
         Lease lease = isPrimary() ? leases.get(id) : null;
         if (lease != null) {
-            long now = elapsed(nowNanos);
-            lease.renew(now, later(now, lease.ttlSeconds));
+            lease.renew(timeOf(lease, nowNanos), later(elapsed(nowNanos), lease.ttlSeconds));
         }
     }
 
+    /**
+     * Shows that this member runs. If the next call does not follow in time, the process was paused, and renewals may
+     * wait unread in its sockets. The clock then stands still from this call to the next.
+     */
+    public void tick(long nowNanos, long withinNanos) {
+        synchronized (stopsLock) {
+            stops = stopsAt(nowNanos);
+            lastTick = new Tick(nowNanos, nowNanos + withinNanos);
+        }
+    }
+
+    /** Lets the clock stand still for the time just past, in which a member has delayed or refused renewals. */
+    public void holdExpiry(long nowNanos, long pastNanos) {
+        long now = elapsed(nowNanos);
+        synchronized (stopsLock) {
+            stops = stopsAt(nowNanos).plus(now - pastNanos, now);
+        }
+    }
+
+    /** Includes a pause that no tick has ended yet: after a pause, any thread may run first. */
+    private ClockStops stopsAt(long nowNanos) {
+        Tick tick = lastTick;
+        ClockStops known = stops;
+        if (tick == null || nowNanos - tick.nextByNanos() <= 0) {
+            return known;
+        }
+        long now = elapsed(nowNanos);
+        return known.plus(now - (nowNanos - tick.atNanos()), now);
+    }
+
+    /** The time by which a lease's expiry is judged. It lags by the stops of the clock since the last renewal. */
+    private long timeOf(Lease lease, long nowNanos) {
+        long now = elapsed(nowNanos);
+        long expiry = lease.expiry();
+        if (now < expiry) {
+            return now;
+        }
+        return now - stopsAt(nowNanos).nanosSince(Math.max(0, expiry - lease.ttlSeconds * SECOND), now);
+    }
+
     /** The first renewal after a promotion takes back the delay by which the lease was spread. */
-    private void endSpread(Lease lease, long now) {
+    private void endSpread(Lease lease, long now, long leaseTime) {
         synchronized (lock) {
             ExpiryWheel wheel = this.wheel;
-            if (wheel != null && lease.spread && leases.get(lease.id) == lease && !lease.isExpired(now)) {
+            if (wheel != null && lease.spread && leases.get(lease.id) == lease && !lease.isExpired(leaseTime)) {
                 lease.setExpiry(later(Math.max(now, extendedToNanos), lease.ttlSeconds));
                 lease.spread = false;
                 file(wheel, lease);
@@ -531,9 +587,13 @@ public final class Lessor implements LeaseAttachments {
      */
     public TimeToLive timeToLive(long id, long nowNanos) throws LeaseException {
         Lease lease = leases.get(id);
-        TimeToLive timeToLive = lease == null
-                ? TimeToLive.UNKNOWN
-                : new TimeToLive((lease.expiry() - elapsed(nowNanos)) / SECOND, lease.ttlSeconds);
+        TimeToLive timeToLive = TimeToLive.UNKNOWN;
+        if (lease != null) {
+            long seconds = (lease.expiry() - elapsed(nowNanos)) / SECOND;
+            // Clients take a negative TTL for the end of the lease.
+            boolean lives = !lease.isExpired(timeOf(lease, nowNanos));
+            timeToLive = new TimeToLive(lives ? Math.max(0, seconds) : seconds, lease.ttlSeconds);
+        }
         // Checked last: an expiry is meaningless if the lessor ceased to be primary before it was read.
         if (!isPrimary()) {
             throw new LeaseException(LeaseException.Reason.NOT_PRIMARY);
@@ -637,7 +697,8 @@ public final class Lessor implements LeaseAttachments {
     }
 
     /**
-     * Returns the ids of all expired leases without waiting for a scan. They can no longer be renewed.
+     * Returns the ids of all expired leases without waiting for a scan, whatever stops the clock has had. They can no
+     * longer be renewed.
      *
      * @throws LeaseException NOT_PRIMARY
      */
@@ -725,7 +786,7 @@ public final class Lessor implements LeaseAttachments {
         }
         backlog = false;
         nextScanNanos = now + TimeUnit.MILLISECONDS.toNanos(SCAN_MILLIS);
-        Scan scan = new Scan(now);
+        Scan scan = new Scan(nowNanos);
         while (!scan.done) {
             // In pieces, so that the lock is never held while a million leases are examined.
             synchronized (lock) {
@@ -752,13 +813,15 @@ public final class Lessor implements LeaseAttachments {
 
     /** One scan of the expiry duty. Used under the lock. */
     private final class Scan {
+        private final long nowNanos;
         private final long now;
         private int revocations;
         private int checkpoints;
         private boolean done;
 
-        Scan(long now) {
-            this.now = now;
+        Scan(long nowNanos) {
+            this.nowNanos = nowNanos;
+            this.now = elapsed(nowNanos);
         }
 
         void examineBatch() {
@@ -769,8 +832,11 @@ public final class Lessor implements LeaseAttachments {
                     done = true;
                 } else if (ExpiryWheel.isEarly(lease, now)) {
                     wheel.file(lease, lease.filedTick);
-                } else if (lease.expire(now)) {
+                } else if (lease.expire(timeOf(lease, nowNanos))) {
                     offerRevocation(wheel, lease);
+                } else if (lease.expiry() <= now) {
+                    // Only stops of the clock keep it alive.
+                    wheel.file(lease, ExpiryWheel.tickNotBefore(nextScanNanos));
                 } else {
                     if (lease.checkpointAtNanos <= now) {
                         offerCheckpoint(lease);

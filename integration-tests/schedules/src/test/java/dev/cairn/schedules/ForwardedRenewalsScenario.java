@@ -18,6 +18,8 @@ import dev.cairn.member.api.NoLeaseKeys;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.member.lease.HeldRenewals;
+import dev.cairn.member.lease.KeepAliveStreams;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -97,9 +99,12 @@ final class ForwardedRenewalsScenario {
                 reads,
                 (executor, then) -> then.complete(true),
                 false);
+        var renewals =
+                new LeaseRenewals(lessor, reads, reads, lease -> false, proposer, () -> 0, Duration.ofSeconds(7));
+        var held = new HeldRenewals(lessor, () -> 0, 0);
         return new LeaseService(
                 lessor,
-                new LeaseRenewals(lessor, reads, reads, lease -> false, proposer, () -> 0, Duration.ofSeconds(7)),
+                new KeepAliveStreams(renewals::renew, new Leader(), held, lessor.limits(), () -> 0),
                 new Leader(),
                 proposer,
                 reads,
@@ -116,6 +121,9 @@ final class ForwardedRenewalsScenario {
         public void renew(long lease, Completion<Long> completion) {
             peers.get((int) (lease % peers.size())).execute(() -> completion.complete(1L));
         }
+
+        @Override
+        public void reportHeld() {}
 
         @Override
         public void timeToLive(

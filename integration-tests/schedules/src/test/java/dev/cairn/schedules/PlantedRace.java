@@ -163,14 +163,14 @@ enum PlantedRace {
                     "synchronized (lock) {\n            if (!waiting.containsKey(lease)) {",
                     "boolean known; synchronized (lock) { known = waiting.containsKey(lease); }"
                             + " synchronized (lock) { if (!known && !waiting.containsKey(lease)) {")),
-    /** A request looks whether it is the first of its stream before it joins the queue, which may empty meanwhile. */
+    /** A thread finds nothing more to send, and a renewal ends before it has said so. */
     STRANDED_RENEWAL(
             Scenario.FORWARDED_RENEWALS,
             "responses and status",
             new Edit(
-                    "server/rpc/src/main/java/dev/cairn/rpc/KeepAliveCall.java",
-                    "first = turns.isEmpty();",
-                    "first = turns.isEmpty(); } synchronized (lock) {")),
+                    "server/member/src/main/java/dev/cairn/member/lease/KeepAliveStreams.java",
+                    "sending = false;\n                return null;\n            }",
+                    "} synchronized (lock) { sending = false; return null; }")),
     /** A call looks whether the port is closed before the port knows of the call. */
     CALL_AFTER_CLOSE(
             Scenario.IN_PROCESS,

@@ -1,7 +1,6 @@
 package dev.cairn.simulation;
 
 import dev.cairn.lease.LeaseException;
-import dev.cairn.lease.Renewal;
 import dev.cairn.member.api.Completion;
 import dev.cairn.simulation.plan.Weights;
 import dev.cairn.testing.history.Request;
@@ -11,17 +10,16 @@ import java.util.SplittableRandom;
 
 /**
  * A client that takes one lease after the other, tries to take the lock with it, and renews it for a while: early,
- * often, or when it has just expired. It stays with the member that renews, even if that is no longer the leader.
+ * often, or when it has just expired. It stays with its member, whether that leads or forwards, until a renewal fails.
  */
 final class LeaseHolder {
     private static final long MILLISECOND = 1_000_000L;
     private static final String LOCK = SimClient.ALL_KEYS + "lock";
 
+    private static final long UNKNOWN_LEASE = -1;
+
     /** The least that a member grants with the election timeout of the simulation. */
     private static final int TTL_SECONDS_MIN = 2;
-
-    /** A confirmation, the end of a checkpoint or of an expiry, and the confirmation of an unknown lease. */
-    private static final int RENEWAL_STEPS = 3;
 
     private final Simulation simulation;
     private final SimScheduler scheduler;
@@ -118,23 +116,21 @@ final class LeaseHolder {
                 return;
             }
             long sentAt = scheduler.now();
-            // A renewal sent to a paused member is the first thing that it processes when it resumes.
-            member.execute(() -> {
-                if (isLive(member)) {
-                    ledger.arrived(lease, member.status.term());
-                }
-                member.renewals.renew(
-                        lease,
-                        member.requests.open(
-                                "a renewal",
-                                RENEWAL_STEPS,
-                                Completion.of(renewal -> answered(member, renewal, sentAt), error -> failed())));
-            });
+            if (random.nextInt(3) == 0) {
+                // This one waits for the apply loop, and so may keep the stream from being read.
+                member.keepAlive().send(UNKNOWN_LEASE, Conversions.unheard(), () -> {});
+            }
+            SimProcess leader = simulation.anyLeader();
+            boolean inTime = leader != null && isLive(leader) && leader.status.term() == member.status.term();
+            Runnable onDropped = inTime ? ledger.sent(lease, member, leader) : () -> {};
+            member.keepAlive()
+                    .send(lease, Completion.of(ttl -> answered(member, ttl, sentAt), error -> failed()), onDropped);
             if (random.nextInt(100) < simulation.options().workload().movePercent() / 4) {
                 move();
             }
         }
 
+        /** Whether the lease has a second left, which is the election timeout. */
         private boolean isLive(SimProcess member) {
             try {
                 return member.lessor
@@ -146,17 +142,15 @@ final class LeaseHolder {
             }
         }
 
-        private void answered(SimProcess member, Renewal renewal, long sentAt) {
-            if (renewal.state() == Renewal.State.RENEWED) {
+        private void answered(SimProcess member, long ttlSeconds, long sentAt) {
+            if (ttlSeconds > 0) {
                 scheduler.note(member.member() + " renews lease " + lease);
                 renewed = true;
-                ledger.renewed(lease, sentAt, member.checks.confirmedAt());
-            } else if (renewal.state() == Renewal.State.UNKNOWN) {
+                ledger.renewed(lease, sentAt, Math.max(member.checks.confirmedAt(), member.calls.confirmedAt()));
+            } else {
                 // The answer may come from within the entry that ends the lease.
                 scheduler.after(0, "not found", () -> ledger.notFound(lease));
                 over = true;
-            } else {
-                failed();
             }
         }
 
@@ -166,8 +160,8 @@ final class LeaseHolder {
         }
 
         private void move() {
-            SimProcess leader = simulation.anyLeader(false);
-            renewer = leader == null ? renewer : leader.member();
+            SimProcess next = random.nextBoolean() ? simulation.anyLeader(false) : client.member();
+            renewer = next == null ? renewer : next.member();
         }
     }
 }

@@ -2,8 +2,10 @@ package dev.cairn.simulation;
 
 import dev.cairn.testing.history.Operation;
 import dev.cairn.testing.history.Request;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
@@ -15,7 +17,8 @@ import java.util.TreeMap;
  *       was sent.
  *   <li>A new leader does not know the renewals, so it lets each lease live for its TTL, and for the time in which its
  *       predecessor may still renew.
- *   <li>A leader does not let it expire within its TTL after the arrival of a renewal, answered or not.
+ *   <li>A leader does not let it expire within its TTL after a renewal was sent in time, answered or not: to the leader
+ *       in any state, or to a member that has been in touch with it.
  *   <li>Its keys end with a lease, and a lease that is not renewed ends in time.
  *   <li>No two clients rely on the lock at once.
  * </ul>
@@ -32,16 +35,16 @@ final class LeaseLedger {
 
     private static final int RECENT = 6;
 
+    private record Sent(long at, long term, SimProcess member, boolean toLeader) {}
+
     private static final class Lease {
         final long id;
         final long ttlNanos;
         long promisedUntil;
         long endedAt = NEVER;
 
-        /** The term of the last leader at which a renewal has arrived in time, and the end of its TTL from then on. */
-        long extendedTerm;
-
-        long extendedUntil;
+        /** The renewals that were sent in time, within the last TTL. */
+        final Queue<Sent> sent = new ArrayDeque<>();
 
         /** The term of the entry that has granted it; 0 before. */
         long term;
@@ -124,11 +127,17 @@ final class LeaseLedger {
         }
     }
 
-    /** A renewal has arrived at the leader of this term, before the lease has expired there. */
-    void arrived(long id, long term) {
+    /** A renewal is sent in time. Returns what takes that back, for one that its holder has to send again. */
+    Runnable sent(long id, SimProcess member, SimProcess leader) {
         Lease lease = lease(id);
-        lease.extendedTerm = term;
-        lease.extendedUntil = scheduler.now() + options.shortest(lease.ttlNanos);
+        Sent sent = new Sent(scheduler.now(), leader.status.term(), member, member == leader);
+        lease.sent.removeIf(earlier -> !isWithinTtl(lease, earlier));
+        lease.sent.add(sent);
+        return () -> lease.sent.remove(sent);
+    }
+
+    private boolean isWithinTtl(Lease lease, Sent sent) {
+        return scheduler.now() < sent.at() + options.shortest(lease.ttlNanos);
     }
 
     void notFound(long id) {
@@ -191,8 +200,12 @@ final class LeaseLedger {
         lease.endedAt = scheduler.now();
         scheduler.note("lease " + id + " ends in term " + term);
         checkPromise(lease);
-        if (!lease.revoked && term == lease.extendedTerm && lease.endedAt < lease.extendedUntil) {
-            throw new AssertionError("lease ends early: " + id + " expires while its renewal waits");
+        for (Sent sent : lease.sent) {
+            boolean reachesLeader = sent.toLeader() || sent.member().isInTouch(term, sent.at());
+            if (!lease.revoked && term == sent.term() && reachesLeader && isWithinTtl(lease, sent)) {
+                throw new AssertionError("lease ends early: " + id + " expires although a renewal was sent to "
+                        + sent.member().member() + " " + millis(lease.endedAt - sent.at()) + " before");
+            }
         }
         if (journal.hasKeysOn(id)) {
             throw new AssertionError("leases: keys outlive lease " + id);

@@ -1,8 +1,13 @@
 package dev.cairn.simulation;
 
 import dev.cairn.auth.AuthStore;
+import dev.cairn.cluster.peer.ForwardedLeases;
+import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.MemberLimits;
+import dev.cairn.member.Replication;
+import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.history.HistoryGuard;
@@ -149,6 +154,11 @@ final class SimEnvironment implements MemberEnvironment {
     @Override
     public Peers connect(Cluster members, RaftInbox messages, HistoryGuard history, AuthStore users) {
         return new SimPeers(world, machine, process, messages, new SimReports(world, process, chance.split()));
+    }
+
+    @Override
+    public LeaderLessor leaderLessor(Replication replication, Lessor lessor, LeaseRenewals renewals) {
+        return new ForwardedLeases(replication, lessor, renewals, process.calls);
     }
 
     @Override

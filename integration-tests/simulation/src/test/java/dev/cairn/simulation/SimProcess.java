@@ -1,11 +1,11 @@
 package dev.cairn.simulation;
 
+import dev.cairn.cluster.peer.LeaseForwarding;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.access.TokenProviders;
-import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.loop.Proposals;
@@ -24,6 +24,7 @@ import dev.cairn.raft.RaftStatus;
 import dev.cairn.simulation.SimThreads.Loop;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.storage.install.IncomingSnapshots;
+import dev.cairn.transport.http.Router;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -54,7 +55,8 @@ final class SimProcess {
     final RaftControl control;
     final ReadIndexQueue reads;
     final Lessor lessor;
-    final LeaseRenewals renewals;
+    final SimPeerCalls calls;
+    final Router peerRoutes = Router.plain();
     final WatchHub watches;
     final RaftInbox inbox;
     final ApplyLoop apply;
@@ -78,7 +80,10 @@ final class SimProcess {
     private final World world;
     private final SimMember machine;
     private final @Nullable SimHandshakes handshakes;
+    private @Nullable SimKeepAlive keepAlive;
     private long writingSince;
+    private long lastRoundAt;
+    private long lastOutOfTouchAt;
 
     SimProcess(World world, SimMember machine, RecoveredState boot) throws IOException {
         this.world = world;
@@ -90,6 +95,7 @@ final class SimProcess {
         restored = machine.volume().isRestored();
         used = Supervisor.isUsed(store);
         incoming = machine.storage().incoming(boot);
+        calls = new SimPeerCalls(world, this);
         core = new MemberCore(
                 config,
                 boot,
@@ -102,7 +108,14 @@ final class SimProcess {
         control = core.replication().control();
         reads = core.replication().reads();
         lessor = core.leases().lessor();
-        renewals = core.leases().renewals();
+        new LeaseForwarding(
+                        lessor,
+                        reads,
+                        core.leases().renewals(),
+                        core.leases().held()::heldByFollower,
+                        this::execute,
+                        store.responseMemory())
+                .addTo(peerRoutes);
         watches = core.stateMachine().watches();
         inbox = core.replication().inbox();
         apply = core.stateMachine().apply();
@@ -115,7 +128,10 @@ final class SimProcess {
     }
 
     private void startLoops() {
-        threads.slot(Loop.RAFT).start(List.of(core.raftLoop(), core.timeouts(), this::observe));
+        List<Duty> neverBlocked = new ArrayList<>(List.of(core.raftLoop()));
+        neverBlocked.addAll(core.leaseTimers());
+        neverBlocked.add(this::observe);
+        threads.slot(Loop.RAFT).start(neverBlocked);
         threads.slot(Loop.LOG).start(List.of(this::log));
         threads.slot(Loop.LOG_READER).start(List.of(core.replication().logReader()));
         threads.slot(Loop.APPLY).oversleep(SCAN_PAUSE_NANOS);
@@ -145,9 +161,33 @@ final class SimProcess {
 
     /** Runs after each round of the Raft loop. */
     private int observe(long now) {
+        if (status.leader() == 0 || isOverdue()) {
+            lastOutOfTouchAt = world.scheduler().now();
+        }
+        lastRoundAt = world.scheduler().now();
         checks.afterRound();
         requests.afterRound();
         return 0;
+    }
+
+    private boolean isOverdue() {
+        return world.scheduler().now() - lastRoundAt > Options.ELECTION_NANOS / 4;
+    }
+
+    /** Whether it has run, known the leader of this term, and got its calls through, ever since the given time. */
+    boolean isInTouch(long term, long since) {
+        return isAlive()
+                && status.term() == term
+                && !isOverdue()
+                && Math.max(lastOutOfTouchAt, calls.lastLateAt()) < since;
+    }
+
+    /** The open stream of renewals. */
+    SimKeepAlive keepAlive() {
+        if (keepAlive == null || keepAlive.hasLeft()) {
+            keepAlive = new SimKeepAlive(this);
+        }
+        return keepAlive;
     }
 
     SimMember member() {

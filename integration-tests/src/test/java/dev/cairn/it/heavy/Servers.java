@@ -1,5 +1,6 @@
 package dev.cairn.it.heavy;
 
+import com.google.common.base.Ascii;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Programs;
@@ -15,7 +16,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The members and proxies of a load, all of Cairn or all of etcd. Each member has a plain port and one with mutual TLS.
@@ -162,6 +167,20 @@ final class Servers implements Closeable {
     /** Reads the logs, because an alarm may have ended by itself. */
     boolean hasRaisedAlarm() {
         return members.stream().anyMatch(member -> member.log().contains("alarm raised"));
+    }
+
+    /** What the members have seen that bears on a lost lease: their counters, and their log lines about it. */
+    String leaseEvidence() {
+        Pattern series = Pattern.compile("^etcd_(debugging_(server_)?lease_(expired|renewed)|server_leader_changes).*");
+        Pattern lines =
+                Pattern.compile("expiry of leases|no progress|too much memory|dropping responses|elected leader");
+        return members.stream()
+                .filter(ServerProcess::isRunning)
+                .flatMap(member -> Stream.of(
+                        member.page("/metrics").lines().filter(series.asMatchPredicate()),
+                        member.log().lines().filter(lines.asPredicate()).map(line -> Ascii.truncate(line, 300, "..."))))
+                .flatMap(Function.identity())
+                .collect(Collectors.joining("\n", "\n", ""));
     }
 
     void checkRunning() {

@@ -151,7 +151,7 @@ final class Trial {
             if (status == Job.EXIT_REFUSED) {
                 failures.add(new Failure(client, Failure.Kind.REFUSED, process.report()));
             } else if (status == Job.EXIT_LEASE_LOST) {
-                failures.add(new Failure(client, Failure.Kind.LEASE_LOST, process.report()));
+                failures.add(new Failure(client, Failure.Kind.LEASE_LOST, process.report() + servers.leaseEvidence()));
             } else if (status != 0) {
                 faults.add(process.report());
             } else if (process.isBusy()) {

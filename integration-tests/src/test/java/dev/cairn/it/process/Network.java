@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A network of simulated machines, based on Linux network namespaces. Each machine has its own address on a bridge, so
  * that the link between any two machines can be slowed down or cut, separately for each direction and without either
  * side being notified. The test itself is connected to the bridge and can always reach all machines. Requires root and
- * {@code ip}; confined to one thread.
+ * {@code ip}; created and closed by one thread.
  *
  * <p>The bridge adds an address to this machine, and Chromium aborts all its requests whenever the addresses change. So
  * only tests of the long tier, which run one at a time, may use this class.

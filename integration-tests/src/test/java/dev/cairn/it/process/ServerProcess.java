@@ -229,7 +229,7 @@ public final class ServerProcess implements AutoCloseable {
         Map<String, String> environment = new HashMap<>(variables);
         if (controlled) {
             controlPort = Ports.next();
-            environment.put("GOFAIL_HTTP", "127.0.0.1:" + controlPort);
+            environment.put("GOFAIL_HTTP", host + ":" + controlPort);
         }
         if (!startTerms.isEmpty()) {
             environment.put("GOFAIL_FAILPOINTS", startTerms);
@@ -346,7 +346,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** The URL for controlling fail points. */
     public String controlUrl() {
-        return "http://127.0.0.1:" + controlPort;
+        return "http://" + host + ":" + controlPort;
     }
 
     /** The directory with the data and the log. */

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Follows the IDs of the members, which change with each repair. Confined to the test's thread. */
+/** Follows the IDs of the members, which change with each repair. Used by one thread at a time. */
 final class MemberRepairs {
     /** The server's pauses before a member's first, second and later repairs. It allows no more in a day. */
     private static final List<Integer> PAUSE_SECONDS = List.of(0, 10, 30, 90, 270);

@@ -18,6 +18,16 @@ final class Observations {
     private final Queue<Throwable> findings = new ConcurrentLinkedQueue<>();
     private final Map<String, AtomicLong> counts = new ConcurrentHashMap<>();
     private final AtomicLong returned = new AtomicLong();
+    private volatile boolean expectsNoSpace;
+
+    /** Sets whether the test has raised the alarm NOSPACE. */
+    void expectNoSpace(boolean expects) {
+        expectsNoSpace = expects;
+    }
+
+    boolean expectsNoSpace() {
+        return expectsNoSpace;
+    }
 
     /** Makes a linearizable call, and checks that its revision respects the order in time. */
     <R> R ordered(Supplier<R> call, ToLongFunction<R> revisionOf) {

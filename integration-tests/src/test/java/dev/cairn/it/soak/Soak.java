@@ -4,13 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.cairn.it.operations.FileDamage;
-import dev.cairn.it.process.ServerProcess;
+import dev.cairn.it.parallel.Parallel;
 import dev.cairn.proto.etcdserverpb.HashKVResponse;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -20,7 +22,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The rounds of a soak. In each, all workloads run and a fault occurs. Then all writes stop, and everything must come
+ * The rounds of a soak. In each, all workloads run and two disturbances occur at once. Then all writes stop, and everything must come
  * to an end without further help: calls, locks, leases, events. Confined to the test's thread.
  */
 final class Soak implements AutoCloseable {
@@ -28,20 +30,6 @@ final class Soak implements AutoCloseable {
     static final int SURVIVOR = 0;
 
     private static final long TICK_MILLIS = 100;
-
-    private enum Fault {
-        NONE,
-        KILL,
-        TERMINATE,
-        PAUSE,
-        ISOLATE,
-        CUT_ONE_WAY,
-        DAMAGE_STORE,
-        DAMAGE_LOG,
-        EMPTY_DISK,
-    }
-
-    private static final List<Fault> LOSSES = List.of(Fault.DAMAGE_STORE, Fault.DAMAGE_LOG, Fault.EMPTY_DISK);
 
     private final SoakCluster members;
     private final SplittableRandom random;
@@ -52,6 +40,8 @@ final class Soak implements AutoCloseable {
     private final SoakWatchers slowStream;
     private final SoakClient operator;
     private final MemberRepairs repairs;
+    private final Disturbances disturbances;
+    private final KeptLeases leases;
     private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
 
     /** Everything up to this revision is checked. */
@@ -76,39 +66,70 @@ final class Soak implements AutoCloseable {
         streams.add(slowStream);
         workloads.prepare(operator);
         repairs = new MemberRepairs(operator);
+        disturbances = new Disturbances(members, workloads, repairs, this::newClient);
+        leases = new KeptLeases(members, operator);
         var ignored = ticks.scheduleWithFixedDelay(
                 () -> streams.forEach(SoakWatchers::tick), 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    void runRound() {
-        // Even the shortest soak has a repair.
-        List<Fault> faults = rounds == 1 ? LOSSES : List.of(Fault.values());
-        Fault fault = faults.get(random.nextInt(faults.size()));
-        workloads.beginRound(checked, rounds++ % 3 == 1);
+    private synchronized SoakClient newClient() {
+        return new SoakClient(members, seen, random.split());
+    }
+
+    void runRound(List<Disturbance> pair) {
+        Map<Disturbance, Integer> victims = victimsOf(pair);
+        System.out.println("soak: round " + ++rounds + " with " + victims);
+        workloads.beginRound(checked);
+        leases.beginRound();
         slowStream.slow(true);
         working = true;
         List<Thread> clients = startClients();
         try {
-            endure(1000, 4000);
-            fault = suffer(fault);
-            endure(2000, 4000);
+            endure(500, 1500);
+            Parallel.forEach(pair, each -> each.action.inflict(disturbances, victims.getOrDefault(each, SURVIVOR)));
+            endure(500, 1500);
         } finally {
             working = false;
         }
         slowStream.slow(false);
-        long stopped = System.nanoTime();
         clients.forEach(Uninterruptibles::joinUninterruptibly);
+        seen.expectNoSpace(false);
         checkProgress();
-        System.out.printf(
-                "soak: round %d with %s is checked up to revision %d, %d ms after its planned end%n",
-                rounds, fault, checked, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stopped));
+        leases.check(cutOff(victims));
+    }
+
+    /** A disturbance that takes a process has it to itself, and spares the survivor. */
+    private Map<Disturbance, Integer> victimsOf(List<Disturbance> pair) {
+        Map<Disturbance, Integer> victims = new EnumMap<>(Disturbance.class);
+        List<Integer> free =
+                new ArrayList<>(IntStream.range(0, SoakCluster.COUNT).boxed().toList());
+        for (Disturbance each : pair) {
+            if (each.target.takesProcess()) {
+                victims.put(each, free.remove(random.nextInt(SURVIVOR + 1, free.size())));
+            }
+        }
+        pair.forEach(each -> victims.putIfAbsent(each, free.get(random.nextInt(free.size()))));
+        return victims;
+    }
+
+    private static Set<Integer> cutOff(Map<Disturbance, Integer> victims) {
+        Set<Integer> found = new HashSet<>();
+        victims.forEach((disturbance, member) -> {
+            if (disturbance.target != Disturbance.Target.ANY) {
+                found.add(member);
+            }
+            if (disturbance == Disturbance.CUT_ONE_WAY) {
+                found.add((member + 1) % SoakCluster.COUNT);
+            }
+        });
+        return found;
     }
 
     private List<Thread> startClients() {
         List<Thread> threads = new ArrayList<>();
         for (Workloads.Workload workload : workloads.all()) {
             for (int i = 0; i < workload.threads(); i++) {
-                SoakClient client = new SoakClient(members, seen, random.split());
+                SoakClient client = newClient();
                 threads.add(new Thread(() -> work(workload, client), "soak-" + workload.name()));
             }
         }
@@ -118,10 +139,10 @@ final class Soak implements AutoCloseable {
 
     private void work(Workloads.Workload workload, SoakClient client) {
         try {
-            while (working || workloads.isBulkDue()) {
+            while (working) {
                 client.attempt(() -> workload.step().accept(client));
                 long think = client.random.nextInt(workload.thinkMillisMax());
-                for (; think > 0 && (working || workloads.isBulkDue()); think -= TICK_MILLIS) {
+                for (; think > 0 && working; think -= TICK_MILLIS) {
                     Uninterruptibles.sleepUninterruptibly(Math.min(think, TICK_MILLIS), TimeUnit.MILLISECONDS);
                 }
             }
@@ -130,51 +151,9 @@ final class Soak implements AutoCloseable {
         }
     }
 
-    /** Returns the fault that has occurred: a member that may not repair itself again yet is only killed. */
-    private Fault suffer(Fault wanted) {
-        int member = random.nextInt(SoakCluster.COUNT);
-        int other = (member + 1 + random.nextInt(SoakCluster.COUNT - 1)) % SoakCluster.COUNT;
-        int victim = member == SURVIVOR ? other : member;
-        ServerProcess mortal = members.process(victim);
-        Fault fault = LOSSES.contains(wanted) && !repairs.isAllowed(victim) ? Fault.KILL : wanted;
-        seen.count("fault: " + fault);
-        switch (fault) {
-            case NONE -> {}
-            case KILL, DAMAGE_LOG, EMPTY_DISK -> mortal.kill();
-            case TERMINATE ->
-                assertThat(mortal.terminate(SoakCluster.LIMIT))
-                        .as(mortal::logTail)
-                        .isZero();
-            case PAUSE -> members.process(member).signal("STOP");
-            case ISOLATE -> members.network.isolate(member);
-            case CUT_ONE_WAY -> members.network.cut(member, other);
-            case DAMAGE_STORE -> mortal.signal("STOP");
-        }
-        endure(1500, 6000);
-        switch (fault) {
-            case NONE -> {}
-            case KILL, TERMINATE -> mortal.start();
-            case PAUSE -> members.process(member).signal("CONT");
-            case ISOLATE, CUT_ONE_WAY -> members.network.heal();
-            case DAMAGE_STORE -> {
-                FileDamage.RECORDS.inflict(mortal.dataDirectory());
-                mortal.signal("CONT");
-            }
-            case DAMAGE_LOG -> {
-                FileDamage.LOG.inflict(mortal.dataDirectory());
-                mortal.start();
-            }
-            case EMPTY_DISK -> mortal.withoutData().start();
-        }
-        if (LOSSES.contains(fault)) {
-            eventually("the repair of m" + victim, () -> repairs.checkRepaired(victim));
-        }
-        return fault;
-    }
-
     /** Any duration is suitable: the test is about phases of arbitrary length. */
     private void endure(int millisMin, int millisMax) {
-        Uninterruptibles.sleepUninterruptibly(random.nextInt(millisMin, millisMax), TimeUnit.MILLISECONDS);
+        Uninterruptibles.sleepUninterruptibly(newClient().random.nextInt(millisMin, millisMax), TimeUnit.MILLISECONDS);
     }
 
     private void checkProgress() {
@@ -230,5 +209,6 @@ final class Soak implements AutoCloseable {
     @Override
     public void close() {
         ticks.shutdownNow();
+        leases.close();
     }
 }

@@ -79,7 +79,7 @@ final class SoakClient {
                     && !text.contains("the store is damaged")
                     && (text.contains("Exception")
                             || text.contains("corrupt")
-                            || text.contains("space exceeded")
+                            || (text.contains("space exceeded") && !seen.expectsNoSpace())
                             || status.getCode() == Status.Code.INTERNAL)) {
                 throw new AssertionError("a call has failed: " + status, e);
             }

@@ -8,7 +8,9 @@ import dev.cairn.it.process.DeclaredCores;
 import dev.cairn.it.process.Network;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
+import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.testing.tls.Authority;
+import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -24,6 +27,12 @@ import java.util.stream.IntStream;
  */
 final class SoakCluster implements AutoCloseable {
     static final int COUNT = 3;
+
+    /** One more, for a member of etcd. */
+    static final int MACHINES = COUNT + 1;
+
+    /** The name in the certificate of the clients. */
+    static final String USER = "soak";
 
     /** No fault lasts nearly this long, so a call without an answer by then hangs. */
     static final Duration LIMIT = Duration.ofSeconds(90);
@@ -42,9 +51,9 @@ final class SoakCluster implements AutoCloseable {
         Authority authority = new Authority("soak");
         authority.write(file("ca.crt"));
 
-        String[] hosts = IntStream.range(0, COUNT).mapToObj(network::host).toArray(String[]::new);
+        String[] hosts = IntStream.range(0, MACHINES).mapToObj(network::host).toArray(String[]::new);
         Authority.write(authority.server("EC", hosts), file("member.crt"), file("member.key"));
-        Authority.write(authority.client("soak", hosts), file("client.crt"), file("client.key"));
+        Authority.write(authority.client(USER, hosts), file("client.crt"), file("client.key"));
         List<String> peerTls = new ArrayList<>(tlsFlags("--peer-"));
         peerTls.addAll(List.of(
                 "--peer-client-cert-file=" + file("client.crt"), "--peer-client-key-file=" + file("client.key")));
@@ -56,15 +65,19 @@ final class SoakCluster implements AutoCloseable {
                 "--backup-interval=15s",
                 "--backup-retention=2",
                 "--backup-archive",
+                "--max-learners=3",
+                "--bcrypt-cost=4",
                 "--auto-repair",
                 "--repair-empty-data-dir",
                 "--scrub-interval=5s",
                 "--compact-hash-check-time=5s");
         Consumer<ServerProcess> setup = member -> network.place(member.withPeerTls(peerTls)
+                .withFailPoints()
                 .withClientTls(tlsFlags("--"))
                 .withVariables(Map.of("CAIRN_PROFILE", "", "CAIRN_JAVA_OPTS", cores.javaOption())));
         cluster = ProcessCluster.bootstrap(directory, flags, setup, Programs.ours(), Programs.ours(), Programs.ours());
         IntStream.range(0, COUNT).forEach(this::connect);
+        cluster.prepare(Programs.real());
     }
 
     private List<String> tlsFlags(String port) {
@@ -81,6 +94,31 @@ final class SoakCluster implements AutoCloseable {
 
     ServerProcess process(int member) {
         return cluster.member(member);
+    }
+
+    /** A server of etcd, which runs only after {@link #joinEtcd}. */
+    ServerProcess etcd() {
+        return process(COUNT);
+    }
+
+    /** Starts etcd without data. It must be among the members already. */
+    void joinEtcd(List<Member> members) {
+        String initial = members.stream()
+                .map(member -> member.getPeerURLs(0))
+                .map(url -> (url.equals(etcd().peerUrl()) ? "etcd" : "m" + url.hashCode()) + "=" + url)
+                .collect(Collectors.joining(","));
+        etcd().kill();
+        String failure = etcd().withoutData()
+                .withFlags(
+                        "--name=etcd",
+                        "--initial-cluster-state=existing",
+                        "--max-learners=3",
+                        "--initial-cluster=" + initial)
+                .tryStart(LIMIT);
+        if (failure != null) {
+            // The members may have changed, or have had no quorum.
+            throw Status.UNAVAILABLE.withDescription("etcd has not joined").asRuntimeException();
+        }
     }
 
     /** The shared connection to a member. */
@@ -106,6 +144,7 @@ final class SoakCluster implements AutoCloseable {
 
     void checkRunning() {
         cluster.members()
+                .subList(0, COUNT)
                 .forEach(process -> assertThat(process.isRunning())
                         .as(() -> "a member has ended\n" + process.logTail())
                         .isTrue());

@@ -16,6 +16,8 @@ import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proto.v3lockpb.LockRequest;
 import dev.cairn.proto.v3lockpb.UnlockRequest;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -65,14 +67,14 @@ final class Workloads {
     /** Set from the end of the filling until the deletion has returned. */
     private volatile boolean deletingBulk;
 
-    private volatile boolean bulkDue;
+    /** Whether the quota has been off in this round. */
+    private volatile boolean lackedQuota;
 
     List<Workload> all() {
         return List.of(
                 new Workload("guarded", 4, 60, this::updateGuarded),
                 new Workload("rare", 4, 10, this::writeRareKey),
                 new Workload("large", 1, 1500, this::putLargeValue),
-                new Workload("bulk", 1, 200, this::fillAndDelete),
                 new Workload("list", 2, 1000, this::list),
                 new Workload("expiry", 1, 300, this::leaveLease),
                 new Workload("renewal", 1, 1000, this::renewLease),
@@ -84,29 +86,45 @@ final class Workloads {
     }
 
     void prepare(SoakClient client) {
-        PrefixQuota quota = PrefixQuota.newBuilder()
-                .setPrefix(bytes(LIMITED))
-                .setMaxKeys(QUOTA_KEYS)
-                .build();
-        client.insist(
-                "the quota", () -> client.any().stub(AdminGrpc::newBlockingStub).quotaSet(quota));
+        setQuota(client, QUOTA_KEYS);
+        for (String user : List.of("root", SoakCluster.USER)) {
+            client.any().addUser(user, "secret");
+            client.any().grantRole(user, "root");
+        }
         client.grant(RENEWED_LEASE, RENEWED_LEASE_SECONDS);
         client.put(RENEWED, 16, RENEWED_LEASE);
     }
 
-    /**
-     * @param checked the revision up to which all watchers have all events
-     * @param bulk whether the round writes and deletes many keys
-     */
-    void beginRound(long checked, boolean bulk) {
-        compactable = checked;
-        bulkDue = bulk;
-        nextRareKey.set(0);
+    /** @param keysMax 0 deletes the quota */
+    private static void setQuota(SoakClient client, int keysMax) {
+        PrefixQuota quota = PrefixQuota.newBuilder()
+                .setPrefix(bytes(LIMITED))
+                .setMaxKeys(keysMax)
+                .build();
+        client.insist("the quota", () -> {
+            try {
+                var unused = client.any().stub(AdminGrpc::newBlockingStub).quotaSet(quota);
+            } catch (StatusRuntimeException e) {
+                if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
+                    throw e;
+                }
+            }
+        });
     }
 
-    /** Whether the large deletion of this round is still to come. All other work goes on beside it. */
-    boolean isBulkDue() {
-        return bulkDue;
+    void withoutQuota(SoakClient client, Runnable work) {
+        lackedQuota = true;
+        setQuota(client, 0);
+        work.run();
+        setQuota(client, QUOTA_KEYS);
+        client.insist("the deletion", () -> client.delete(LIMITED));
+    }
+
+    /** @param checked the revision up to which all watchers have all events */
+    void beginRound(long checked) {
+        compactable = checked;
+        lackedQuota = false;
+        nextRareKey.set(0);
     }
 
     /** Whether all leases that are not renewed have ended, with their keys. */
@@ -119,7 +137,7 @@ final class Workloads {
     void checkRound(KeyVersions history, long after, long upTo) {
         shortLeases.clear();
         assertThat(history.at(RENEWED, upTo)).as("the key of the renewed lease").isNotNull();
-        for (KeyVersions.Version change : history.changes(LIMITED, after, upTo)) {
+        for (KeyVersions.Version change : history.changes(LIMITED, lackedQuota ? upTo : after, upTo)) {
             assertThat(history.list(LIMITED, change.revision()))
                     .as("keys under a quota")
                     .hasSizeLessThanOrEqualTo(QUOTA_KEYS);
@@ -146,14 +164,11 @@ final class Workloads {
         client.put("/large/" + client.random.nextInt(10, 40), client.random.nextInt(100_000, 1_400_000), 0);
     }
 
-    private void fillAndDelete(SoakClient client) {
-        if (!bulkDue) {
-            return;
-        }
+    void fillAndDelete(SoakClient client) {
         long lease = client.random.nextBoolean() ? lastLease.incrementAndGet() : 0;
         try {
             if (lease != 0) {
-                client.grant(lease, LONG_LEASE_SECONDS);
+                client.attempt(() -> client.grant(lease, LONG_LEASE_SECONDS));
             }
             for (int first = 0; first < BULK_KEYS; first += TXN_KEYS) {
                 List<String> keys = IntStream.range(first, first + TXN_KEYS)
@@ -177,7 +192,6 @@ final class Workloads {
             client.insist("the deletion", () -> client.delete(BULK));
         } finally {
             deletingBulk = false;
-            bulkDue = false;
         }
     }
 
@@ -188,10 +202,16 @@ final class Workloads {
     }
 
     private void leaveLease(SoakClient client) {
+        long lease = grantShortLease(client);
+        client.put(LEASED + lease, 16, lease);
+    }
+
+    /** The lease must have ended when the round is checked. */
+    long grantShortLease(SoakClient client) {
         long lease = lastLease.incrementAndGet();
         shortLeases.add(lease);
         client.grant(lease, SHORT_LEASE_SECONDS);
-        client.put(LEASED + lease, 16, lease);
+        return lease;
     }
 
     private void renewLease(SoakClient client) {
@@ -247,7 +267,7 @@ final class Workloads {
 
     /** Now and then, and all the time around a large deletion. */
     private void defragment(SoakClient client) {
-        if (deletingBulk || client.random.nextInt(2000) == 0) {
+        if (deletingBulk || client.random.nextInt(500) == 0) {
             var ignored = client.any().maintenance().defragment(DefragmentRequest.getDefaultInstance());
         }
     }

@@ -7,6 +7,7 @@ import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.api.Proposer;
+import dev.cairn.member.lease.HeldRenewals;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.LeadershipTransfer;
 import dev.cairn.member.membership.Reconfiguration;
@@ -77,7 +78,8 @@ final class ClientServices {
         leaderWatch = new LeaderWatch(replication.status(), () -> stall.get() != null);
         learners = new LearnerInterceptor(replication.status(), resources.config.replica());
         interceptors = newInterceptors(clients);
-        own = newServices(StoreServices.of(resources, core, access), logins);
+        own = newServices(
+                StoreServices.of(resources, core, access), logins, core.leases().held());
     }
 
     private Reconfiguration newReconfiguration() {
@@ -104,11 +106,12 @@ final class ClientServices {
                 learners);
     }
 
-    private List<ServerServiceDefinition> newServices(StoreServices store, Logins logins) {
+    private List<ServerServiceDefinition> newServices(StoreServices store, Logins logins, HeldRenewals held) {
         ServerServiceDefinition kv = guarded(store.kv());
         ServerServiceDefinition watch = guarded(store.watch());
         ServerServiceDefinition lease = guarded(store.lease());
-        AuthService auth = logins.service(replication, stateMachine.headers(), resources.tracing, store.proposer());
+        AuthService auth =
+                logins.service(replication, stateMachine.headers(), resources.tracing, store.proposer(), held);
         // Locks and elections have no permission checks of their own: they call the guarded services as their caller.
         var local = new LocalCalls.Services(List.of(AuditInterceptor.inner(kv), watch, lease), access, renewals);
         return List.of(

@@ -180,7 +180,7 @@ public final class EtcdServer implements AutoCloseable {
 
         long now = System.nanoTime();
         List<Duty> housekeeping = new ArrayList<>(core.duties());
-        housekeeping.addAll(List.of(resources.peers.directories(), services.renewalDuty(now)));
+        housekeeping.add(resources.peers.directories());
         housekeeping.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), now, scrub::followUp));
         housekeeping.add(core.damageHandOver(resources.peers.outgoingSnapshots()));
         InitialRoot root = initialRoot;
@@ -195,7 +195,12 @@ public final class EtcdServer implements AutoCloseable {
         threads.scrub.start(List.of(replication.logReader(), scrub));
 
         Duty handOver = core.stallHandOver(replication.log()::busyNanos, watchdog::stalledNanos);
-        var watching = new ArrayList<>(List.of(watchdog, handOver, core.timeouts(), services.availabilityDuty(now)));
+        var watching = new ArrayList<>(List.of(watchdog, handOver, services.availabilityDuty(now)));
+        // Renewals must not depend on housekeeping, which may wait for a disk.
+        watching.add(services.renewalDuty(now));
+        watching.addAll(core.leaseTimers());
+        var ports = new PortProbe(core.leases(), resources.host.loops());
+        watching.add(PeriodicDuties.onlyEvery(core.leases().held().checkNanos(), now, ports));
         extensions.forEach(extension -> watching.addAll(extension.watchdogDuties()));
         threads.watchdog.start(watching);
         core.publish();

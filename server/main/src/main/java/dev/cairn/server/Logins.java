@@ -7,6 +7,7 @@ import dev.cairn.member.Replication;
 import dev.cairn.member.access.InitialRoot;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.member.lease.HeldRenewals;
 import dev.cairn.rpc.AuthService;
 import dev.cairn.rpc.HeldRequests;
 import dev.cairn.rpc.PasswordLogin;
@@ -34,14 +35,15 @@ final class Logins {
     }
 
     /** @param asCaller proposes as the user who makes the call */
-    AuthService service(Replication replication, ResponseHeaders headers, Tracing tracing, Proposer asCaller) {
+    AuthService service(
+            Replication replication, ResponseHeaders headers, Tracing tracing, Proposer asCaller, HeldRenewals held) {
         PasswordLogin login = new PasswordLogin(
                 control.users(),
                 control.tokens(),
                 verifier,
                 HeldRequests.gate(replication.reads()),
                 TracedProposer.of(tracing, replication.internalProposer()));
-        return new AuthService(control.withinMemory(asCaller), login, hasher, inTurn, headers);
+        return new AuthService(control.withinMemory(asCaller), login, hasher, inTurn, headers, held);
     }
 
     /** @param proposer has the permissions of root */

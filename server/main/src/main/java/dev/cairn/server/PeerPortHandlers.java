@@ -29,7 +29,7 @@ final class PeerPortHandlers {
                 leases.lessor(),
                 reads,
                 leases.renewals(),
-                replication.requestTimeout(),
+                leases.held()::heldByFollower,
                 resources.pools.readers,
                 core.stateMachine().store().responseMemory());
         Router router = new PeerHandlers(

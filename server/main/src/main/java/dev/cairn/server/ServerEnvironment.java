@@ -5,9 +5,13 @@ import dev.cairn.backup.schedule.Timelines;
 import dev.cairn.cluster.peer.PeerHashClient;
 import dev.cairn.cluster.peer.PermissionFence;
 import dev.cairn.cluster.peer.SnapshotExchange;
+import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.MemberLimits;
 import dev.cairn.member.RecoveredState;
+import dev.cairn.member.Replication;
+import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
@@ -139,6 +143,11 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
                         this::wakeHouse,
                         Runnable::run),
                 history);
+    }
+
+    @Override
+    public LeaderLessor leaderLessor(Replication replication, Lessor lessor, LeaseRenewals renewals) {
+        return resources.peers.leases(replication, lessor, renewals);
     }
 
     @Override

@@ -47,8 +47,8 @@ record StoreServices(
                 stateMachine.watches(), access, metrics.server, metrics.network.serverStreamFailuresTotal);
         var lease = new LeaseService(
                 leases.lessor(),
-                leases.renewals(),
-                resources.peers.leases(replication, leases),
+                leases.streams(),
+                leases.leader(),
                 proposer,
                 reads,
                 stateMachine.admission(),

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * creator must run {@link #raftLoop}, {@link Replication#log} and {@link StateMachine#apply}, together or each on its
  * own thread, {@link #flushing} and {@link #watching} each on another thread, {@link #duties} on the housekeeping
  * thread, {@link Replication#logReader} on a thread that is never interrupted, and {@link #stallHandOver} and
- * {@link #timeouts} on a thread that never blocks.
+ * {@link #leaseTimers} on a thread that never blocks.
  *
  * <p>Created by one thread; the parts document their own threading rules. It does not own the {@link RecoveredState}.
  */
@@ -240,9 +240,9 @@ public final class MemberCore {
         return published;
     }
 
-    /** Ends the requests that wait outside the Raft loop, which times out all others. */
-    public Duty timeouts() {
-        return leases.renewals().timeoutDuty();
+    /** Times out renewals, and stops the clock of the leases while renewals are held up. */
+    public List<Duty> leaseTimers() {
+        return leases.timers();
     }
 
     /** The duties of the housekeeping thread. */

@@ -2,6 +2,9 @@ package dev.cairn.member;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.auth.AuthStore;
+import dev.cairn.lease.Lessor;
+import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
@@ -91,6 +94,9 @@ public interface MemberEnvironment extends Replacements.Host {
      * before any of its messages.
      */
     Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history, AuthStore users);
+
+    /** Creates the way to the leader's lessor, which may be this member's own. Called once. */
+    LeaderLessor leaderLessor(Replication replication, Lessor lessor, LeaseRenewals renewals);
 
     /** Queries the versions of the other members. */
     VersionMonitor.MemberVersions versions();

@@ -10,6 +10,7 @@ import dev.cairn.auth.password.PasswordRequests;
 import dev.cairn.member.api.EtcdErrors;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.member.lease.HeldRenewals;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthDisableRequest;
 import dev.cairn.proto.etcdserverpb.AuthDisableResponse;
@@ -70,6 +71,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     private final PasswordHasher hasher;
     private final FairExecutor passwords;
     private final ResponseHeaders headers;
+    private final HeldRenewals held;
 
     /** @param passwords runs the hashing of passwords, for each connection in turn */
     public AuthService(
@@ -77,7 +79,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             PasswordLogin logins,
             PasswordHasher hasher,
             FairExecutor passwords,
-            ResponseHeaders headers) {
+            ResponseHeaders headers,
+            HeldRenewals held) {
+        this.held = held;
         this.proposer = proposer;
         this.logins = logins;
         this.hasher = hasher;
@@ -102,11 +106,12 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     @Override
     public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> call) {
+        // A client logs in before it opens its stream of renewals.
         logins.login(
                 request.getName(),
                 request.getPassword(),
                 ofCaller(),
-                Calls.answering(call, answer -> complete(answer, AuthenticateResponse.class)));
+                held.holdUntil(Calls.answering(call, answer -> complete(answer, AuthenticateResponse.class))));
     }
 
     @Override

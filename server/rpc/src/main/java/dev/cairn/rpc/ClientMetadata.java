@@ -57,7 +57,7 @@ public final class ClientMetadata implements ServerInterceptor {
         if (!"true".equals(metadata.get(REQUIRE_LEADER))) {
             return next.startCall(call, metadata);
         }
-        if (!leaderWatch.admits()) {
+        if (!leaderWatch.admits(call)) {
             return refuse(call, EtcdError.NO_LEADER);
         }
         return unary ? next.startCall(call, metadata) : leaderWatch.start(call, metadata, next);

@@ -2,6 +2,7 @@ package dev.cairn.rpc;
 
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.transport.calls.CuttableStreams;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -13,6 +14,7 @@ import java.util.function.BooleanSupplier;
  * more than repeating a refused request, so a single election does not end streams.
  *
  * <p>A stalled member counts as one without a leader: it may still hear from the leader, but its clients hear nothing.
+ * Renewals are exempt from that. They need no disk, and a lease would end if its holder had nowhere else to go.
  *
  * <p>Thread-safe; {@link #check} is confined to one thread, which must not depend on the disk.
  */
@@ -22,6 +24,7 @@ public final class LeaderWatch {
     private final MemberStatus status;
     private final BooleanSupplier stalled;
     private final CuttableStreams streams = new CuttableStreams();
+    private final CuttableStreams renewals = new CuttableStreams();
     private int checksWithoutLeader;
 
     public LeaderWatch(MemberStatus status, BooleanSupplier stalled) {
@@ -30,24 +33,34 @@ public final class LeaderWatch {
     }
 
     /** Whether a call that requires a leader may begin. */
-    boolean admits() {
-        return status.hasLeader() && !stalled.getAsBoolean();
+    boolean admits(ServerCall<?, ?> call) {
+        return status.hasLeader() && (renews(call) || !stalled.getAsBoolean());
+    }
+
+    private static boolean renews(ServerCall<?, ?> call) {
+        return call.getMethodDescriptor()
+                .getFullMethodName()
+                .equals(LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName());
     }
 
     /** Checks whether there is a leader. To be called once per election timeout. */
     public void check() {
         checksWithoutLeader = status.hasLeader() ? 0 : checksWithoutLeader + 1;
-        if (checksWithoutLeader >= CHECKS_WITHOUT_LEADER || stalled.getAsBoolean()) {
+        boolean leaderless = checksWithoutLeader >= CHECKS_WITHOUT_LEADER;
+        if (leaderless) {
+            renewals.cutAll(EtcdError.NO_LEADER.status());
+        }
+        if (leaderless || stalled.getAsBoolean()) {
             streams.cutAll(EtcdError.NO_LEADER.status());
         }
     }
 
     <Q, R> ServerCall.Listener<Q> start(ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
-        return streams.start(call, metadata, next);
+        return (renews(call) ? renewals : streams).start(call, metadata, next);
     }
 
     /** The number of open streams that require a leader. */
     int streams() {
-        return streams.size();
+        return streams.size() + renewals.size();
     }
 }

@@ -9,13 +9,13 @@ import dev.cairn.member.access.Access;
 import dev.cairn.member.api.AttachedKeys;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaderLessor;
-import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.TimeToLives;
 import dev.cairn.member.api.WriteAdmission;
+import dev.cairn.member.lease.KeepAliveStreams;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
@@ -56,9 +56,8 @@ public final class LeaseService {
 
     private final Lessor lessor;
     private final AttachedKeys attachedKeys;
-    private final LeaseRenewals renewals;
+    private final KeepAliveStreams renewals;
     private final LeaderLessor leader;
-    private final EarlyRenewals earlyRenewals;
     private final Proposer proposer;
     private final ReadGate reads;
     private final WriteAdmission admission;
@@ -76,7 +75,7 @@ public final class LeaseService {
      */
     public LeaseService(
             Lessor lessor,
-            LeaseRenewals renewals,
+            KeepAliveStreams renewals,
             LeaderLessor leader,
             Proposer proposer,
             ReadGate reads,
@@ -91,7 +90,6 @@ public final class LeaseService {
         this.attachedKeys = AttachedKeys.of(lessor);
         this.renewals = renewals;
         this.leader = leader;
-        this.earlyRenewals = new EarlyRenewals(leader, renewals.clock());
         this.proposer = proposer;
         this.reads = reads;
         this.admission = admission;
@@ -144,7 +142,7 @@ public final class LeaseService {
 
     StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> call) {
         var stream = (ServerCallStreamObserver<LeaseKeepAliveResponse>) call;
-        return new KeepAliveCall(leader, earlyRenewals, renewals, headers, access, stream);
+        return new KeepAliveCall(renewals, headers, access, stream);
     }
 
     void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<WireMessage> call) {

@@ -11,6 +11,7 @@ import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.Compare;
 import dev.cairn.proto.etcdserverpb.InternalAuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
@@ -131,6 +132,19 @@ class LimitsTest {
         stalled = false;
         assertThat(start(call(MethodDescriptor.MethodType.BIDI_STREAMING), "hasleader", "true").call)
                 .isNotNull();
+    }
+
+    @Test
+    void shouldKeepAndAdmitRenewalsWhileTheMemberIsStalled() {
+        MethodDescriptor<String, String> method =
+                LeaseGrpc.getLeaseKeepAliveMethod().toBuilder(TEXT, TEXT).build();
+        RecordedCall<String, String> open = new RecordedCall<>(method);
+        start(open, "hasleader", "true");
+        stalled = true;
+        watch.check();
+
+        assertThat(open.status).isNull();
+        assertThat(start(new RecordedCall<>(method), "hasleader", "true").call).isNotNull();
     }
 
     @Test

@@ -24,6 +24,8 @@ import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.BackendQuota;
+import dev.cairn.member.lease.HeldRenewals;
+import dev.cairn.member.lease.KeepAliveStreams;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.LeadershipTransfer;
 import dev.cairn.member.membership.Member;
@@ -80,7 +82,6 @@ import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -173,7 +174,7 @@ class ServicesTest {
 
         quorum = reads;
         clock = () -> TimeUnit.SECONDS.toNanos(11);
-        waiting.get(0).complete(1L);
+        waiting.forEach(confirmation -> confirmation.complete(1L));
 
         assertThat(call.responses)
                 .extracting(LeaseKeepAliveResponse::getTTL)
@@ -188,18 +189,10 @@ class ServicesTest {
     void shouldForwardSeveralRenewalsOfAStreamAtOnceAndAnswerInOrder() {
         List<Runnable> forwarded = holdForwardedRenewals();
         var call = sendRenewals(follower(), 100);
-        forwarded.remove(0).run();
+        assertThat(forwarded).hasSize(100);
 
-        int roundTrips = 0;
-        while (!forwarded.isEmpty()) {
-            roundTrips++;
-            List<Runnable> inFlight = new ArrayList<>(forwarded);
-            forwarded.clear();
-            Collections.reverse(inFlight);
-            inFlight.forEach(Runnable::run);
-        }
+        forwarded.reversed().forEach(Runnable::run);
 
-        assertThat(roundTrips).isLessThanOrEqualTo(4);
         assertThat(call.responses)
                 .extracting(LeaseKeepAliveResponse::getID)
                 .hasSize(100)
@@ -209,20 +202,7 @@ class ServicesTest {
     }
 
     @Test
-    void shouldBoundTheEarlyRenewalsOfAllStreamsTogether() {
-        List<Runnable> forwarded = holdForwardedRenewals();
-        BindableService follower = follower();
-        sendRenewals(follower, 100);
-        sendRenewals(follower, 100);
-
-        forwarded.remove(0).run();
-        forwarded.remove(0).run();
-
-        assertThat(forwarded).as("the early ones, and the first of each stream").hasSize(32 + 2);
-    }
-
-    @Test
-    void shouldRepeatAnEarlyRenewalWhoseResultHasWaitedLong() {
+    void shouldRepeatARenewalWhoseResultHasWaitedLong() {
         List<Runnable> forwarded = holdForwardedRenewals();
         clock = () -> 0;
         var call = sendRenewals(follower(), 4);
@@ -241,7 +221,7 @@ class ServicesTest {
     }
 
     @Test
-    void shouldEndAStreamInTheTurnOfAnEarlyRenewalThatHasFailed() {
+    void shouldEndAStreamInTheTurnOfARenewalThatHasFailed() {
         List<Completion<Long>> forwarded = new ArrayList<>();
         forwarding = (lease, then) -> forwarded.add(then);
         var call = sendRenewals(follower(), 4);
@@ -493,16 +473,18 @@ class ServicesTest {
     }
 
     private LeaseService leases(Lessor lessor, Access access, Executor readers, MemoryAccount responses) {
+        var renewals = new LeaseRenewals(
+                lessor,
+                then -> quorum.await(then),
+                reads,
+                lease -> false,
+                (request, done) -> done.fail(EtcdError.TIMEOUT),
+                () -> clock.nanos(),
+                Duration.ofSeconds(7));
+        var held = new HeldRenewals(lessor, () -> clock.nanos(), 0);
         return new LeaseService(
                 lessor,
-                new LeaseRenewals(
-                        lessor,
-                        then -> quorum.await(then),
-                        reads,
-                        lease -> false,
-                        (request, done) -> done.fail(EtcdError.TIMEOUT),
-                        () -> clock.nanos(),
-                        Duration.ofSeconds(7)),
+                new KeepAliveStreams(renewals::renew, new Leader(), held, lessor.limits(), () -> clock.nanos()),
                 new Leader(),
                 (request, completion) -> completion.fail(EtcdError.TIMEOUT),
                 reads,
@@ -634,6 +616,9 @@ class ServicesTest {
         public void renew(long lease, Completion<Long> completion) {
             forwarding.accept(lease, completion);
         }
+
+        @Override
+        public void reportHeld() {}
 
         @Override
         public void timeToLive(

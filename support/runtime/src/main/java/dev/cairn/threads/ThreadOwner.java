@@ -12,6 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ public final class ThreadOwner {
     private final Map<Thread, KernelThread> running = new ConcurrentHashMap<>();
     private final List<ExecutorService> pools = new CopyOnWriteArrayList<>();
     private final RecentIncidents incidents = new RecentIncidents();
+    private final AtomicLong refusals = new AtomicLong();
 
     /** Completes when the latest pause ends; null before the first one. */
     private volatile @Nullable CompletableFuture<Void> pause;
@@ -58,6 +60,18 @@ public final class ThreadOwner {
         if (Thread.currentThread().getUncaughtExceptionHandler() instanceof Reporter reporter) {
             reporter.owner.incidents.add(incident, detail, System.nanoTime());
         }
+    }
+
+    /** Counts a connection, call or response that a port of the current thread's owner gives up for lack of room. */
+    public static void countRefusal() {
+        if (Thread.currentThread().getUncaughtExceptionHandler() instanceof Reporter reporter) {
+            reporter.owner.refusals.incrementAndGet();
+        }
+    }
+
+    /** The number of {@linkplain #countRefusal refusals} so far. */
+    public long refusals() {
+        return refusals.get();
     }
 
     /** Forgets the {@linkplain #report reports} of an incident whose cause has ended. */

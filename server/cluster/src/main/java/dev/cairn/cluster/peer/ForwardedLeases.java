@@ -3,6 +3,7 @@ package dev.cairn.cluster.peer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.lease.Lessor;
 import dev.cairn.lease.Renewal;
+import dev.cairn.member.Replication;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
@@ -14,6 +15,7 @@ import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cairn.proto.leasepb.LeaseInternalRequest;
 import dev.cairn.proto.leasepb.LeaseInternalResponse;
+import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -22,19 +24,36 @@ import org.jspecify.annotations.Nullable;
  * the current leader until the request times out. Thread-safe; never blocks. {@link LeaderRequests} bounds the
  * requests in flight.
  */
-final class ForwardedLeases implements LeaderLessor {
+public final class ForwardedLeases implements LeaderLessor {
     private static final int OK = 200;
     private static final int NOT_FOUND = 404;
+
+    /** A report is about the present, and the next one follows soon. This bounds those in flight. */
+    private static final Duration REPORT_LIMIT = Duration.ofSeconds(1);
 
     private final Lessor lessor;
     private final LeaseRenewals renewals;
     private final LeaderRequests requests;
 
+    /** Apart from the other requests, because a report must not wait behind the renewals that it is about. */
+    private final LeaderRequests reports;
+
     /** @param lessor this member's own, used if it becomes the leader in the meantime */
-    ForwardedLeases(Lessor lessor, LeaseRenewals renewals, LeaderRequests requests) {
+    public ForwardedLeases(Replication replication, Lessor lessor, LeaseRenewals renewals, PeerCalls calls) {
         this.lessor = lessor;
         this.renewals = renewals;
-        this.requests = requests;
+        requests = new LeaderRequests(replication.cluster(), replication.status(), calls, replication.requestTimeout());
+        reports = new LeaderRequests(replication.cluster(), replication.status(), calls, REPORT_LIMIT);
+    }
+
+    @Override
+    public void reportHeld() {
+        reports.new Request(LeaseForwarding.HELD, Map.of(), new byte[0], Completion.of(told -> {}, error -> {})) {
+            @Override
+            boolean onReply(String url, PeerClient.@Nullable Reply reply) {
+                return reply != null;
+            }
+        }.send();
     }
 
     @Override

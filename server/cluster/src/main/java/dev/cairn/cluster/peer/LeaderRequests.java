@@ -14,29 +14,24 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to the leader. An attempt ends as soon as its client has left, or this member knows another leader. A
  * leader that is frozen or cut off neither answers nor closes the connection. Thread-safe; never blocks.
  *
- * <p>Each request in flight takes a connection. The others wait in the order of their arrival. Each of them belongs to
- * an open call, so the transport bounds their number.
+ * <p>Each request in flight takes a connection. The others wait in the order of their arrival. Their callers bound
+ * their number.
  */
 final class LeaderRequests {
-    private static final long RETRY_MILLIS = 50;
+    private static final Duration RETRY = Duration.ofMillis(50);
 
     /** Below the limit of {@link PeerClient}, which has other users too. */
     private static final int IN_FLIGHT_MAX = 224;
 
     private final Cluster cluster;
     private final MemberStatus status;
-    private final PeerClient client;
-    private final ScheduledExecutorService timer;
-    private final Executor executor;
+    private final PeerCalls calls;
     private final Duration timeout;
     private final Object lock = new Object();
 
@@ -49,22 +44,10 @@ final class LeaderRequests {
     /** Keeps a run of requests that end at once from nesting. */
     private final Executor successors = MoreExecutors.newSequentialExecutor(Runnable::run);
 
-    /**
-     * @param timer not the JDK's, whose one thread an embedding application may block
-     * @param executor runs the next attempt
-     */
-    LeaderRequests(
-            Cluster cluster,
-            MemberStatus status,
-            PeerClient client,
-            ScheduledExecutorService timer,
-            Executor executor,
-            Duration timeout) {
+    LeaderRequests(Cluster cluster, MemberStatus status, PeerCalls calls, Duration timeout) {
         this.cluster = cluster;
         this.status = status;
-        this.client = client;
-        this.timer = timer;
-        this.executor = executor;
+        this.calls = calls;
         this.timeout = timeout;
     }
 
@@ -74,7 +57,7 @@ final class LeaderRequests {
         private final Map<String, String> headers;
         private final byte[] body;
         private final Completion<?> completion;
-        private final long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        private final long deadlineNanos = calls.clock().nanos() + timeout.toNanos();
 
         Request(String path, Map<String, String> headers, byte[] body, Completion<?> completion) {
             this.path = path;
@@ -107,7 +90,7 @@ final class LeaderRequests {
         private void attempt() {
             long leader = status.leader();
             Runnable local = leader == cluster.localId() ? localService() : null;
-            if (System.nanoTime() - deadlineNanos >= 0 || completion.isAbandoned()) {
+            if (calls.clock().nanos() - deadlineNanos >= 0 || completion.isAbandoned()) {
                 passOn();
                 completion.fail(leader == 0 ? EtcdError.NO_LEADER : EtcdError.TIMEOUT);
             } else if (local != null) {
@@ -119,14 +102,7 @@ final class LeaderRequests {
         }
 
         void retry() {
-            later(() -> {
-                try {
-                    executor.execute(this::send);
-                } catch (RejectedExecutionException e) {
-                    // A request that is dropped here would never be answered.
-                    send();
-                }
-            });
+            calls.schedule(RETRY, this::send);
         }
 
         private void post(@Nullable Member leader, int at) {
@@ -136,8 +112,9 @@ final class LeaderRequests {
                 return;
             }
             String url = leader.peerUrls().get(at);
-            Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
-            CompletableFuture<PeerClient.Reply> exchange = client.exchange("POST", url, path, headers, body, left);
+            Duration left =
+                    Duration.ofNanos(Math.max(1, deadlineNanos - calls.clock().nanos()));
+            CompletableFuture<PeerClient.Reply> exchange = calls.post(url, path, headers, body, left);
             cancelWhenUseless(leader.id(), exchange);
             exchange.whenComplete((reply, failure) -> {
                 boolean ended = true;
@@ -159,7 +136,7 @@ final class LeaderRequests {
             if ((current != 0 && current != leader) || completion.isAbandoned()) {
                 reply.cancel(false);
             } else if (!reply.isDone()) {
-                later(() -> cancelWhenUseless(leader, reply));
+                calls.schedule(RETRY, () -> cancelWhenUseless(leader, reply));
             }
         }
     }
@@ -174,13 +151,5 @@ final class LeaderRequests {
             }
         }
         successors.execute(next::attempt);
-    }
-
-    private void later(Runnable task) {
-        try {
-            timer.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-        } catch (RejectedExecutionException e) {
-            // The event loops have ended, and with them the connection of the client.
-        }
     }
 }

@@ -12,6 +12,7 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.api.TimeToLives;
+import dev.cairn.member.lease.HeldRenewals;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
@@ -43,6 +44,9 @@ public final class LeaseForwarding {
     static final String RENEW = "/leases";
     static final String TIME_TO_LIVE = "/leases/internal";
 
+    /** Only Cairn has this path; see {@link HeldRenewals}. */
+    static final String HELD = "/leases/held";
+
     /** The status for keys that do not fit into the memory for responses. A follower of etcd repeats the request. */
     static final int TOO_LARGE = 507;
 
@@ -60,19 +64,19 @@ public final class LeaseForwarding {
     private final Lessor lessor;
     private final ReadGate reads;
     private final LeaseRenewals renewals;
-    private final Duration requestLimit;
+    private final Runnable onHeld;
     private final Executor readers;
     private final MemoryAccount responses;
 
     /**
-     * @param requestLimit how long a renewal may wait
+     * @param onHeld runs for each report of a follower that holds renewals up
      * @param readers runs long reads
      */
     public LeaseForwarding(
             Lessor lessor,
             ReadGate reads,
             LeaseRenewals renewals,
-            Duration requestLimit,
+            Runnable onHeld,
             Executor readers,
             MemoryAccount responses) {
         this.responses = responses;
@@ -80,10 +84,11 @@ public final class LeaseForwarding {
         this.lessor = lessor;
         this.reads = reads;
         this.renewals = renewals;
-        this.requestLimit = requestLimit;
+        this.onHeld = onHeld;
     }
 
-    void addTo(Router router) {
+    public void addTo(Router router) {
+        router.any(HELD, request -> handlePost(request, LeaseForwarding.this::held));
         router.any(RENEW, request -> handlePost(request, LeaseForwarding.this::renew));
         router.any(TIME_TO_LIVE, request -> handlePost(request, LeaseForwarding.this::timeToLive));
     }
@@ -111,9 +116,12 @@ public final class LeaseForwarding {
         FailPoint.BEFORE_SERVE_HTTP_LEASE_RENEW.hit();
         CompletableFuture<Renewal> outcome = new CompletableFuture<>();
         renewals.renew(lease, Completion.of(outcome::complete, error -> outcome.cancel(false)));
-        return outcome.orTimeout(requestLimit.toNanos(), TimeUnit.NANOSECONDS)
-                .thenCompose(renewal -> respond(lease, renewal))
-                .exceptionallyCompose(failure -> late());
+        return outcome.thenCompose(renewal -> respond(lease, renewal)).exceptionallyCompose(failure -> late());
+    }
+
+    private CompletionStage<HttpResponse> held(HttpRequest http) {
+        onHeld.run();
+        return completedFuture(HttpResponse.empty(200));
     }
 
     private static CompletionStage<HttpResponse> respond(long lease, Renewal renewal) {

@@ -3,10 +3,11 @@ package dev.cairn.cluster.peer;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.SharedLookups;
+import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberEnvironment;
-import dev.cairn.member.MemberLeases;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.LeaderLessor;
+import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.history.HistoryGuard;
 import dev.cairn.member.identity.DirectoryGuard;
 import dev.cairn.member.loop.RaftInbox;
@@ -135,23 +136,18 @@ public final class PeerLinks implements AutoCloseable {
     }
 
     /** Reaches the leader's lessor, on this member or another one. */
-    public LeaderLessor leases(Replication replication, MemberLeases leases) {
-        return new ForwardedLeases(leases.lessor(), leases.renewals(), leaderRequests(replication));
+    public LeaderLessor leases(Replication replication, Lessor lessor, LeaseRenewals renewals) {
+        return new ForwardedLeases(replication, lessor, renewals, calls());
     }
 
     /** Promotes learners through the leader. */
     public Promotion promotion(Replication replication) {
-        return new ForwardedPromotion(leaderRequests(replication));
+        return new ForwardedPromotion(
+                new LeaderRequests(replication.cluster(), replication.status(), calls(), replication.requestTimeout()));
     }
 
-    private LeaderRequests leaderRequests(Replication replication) {
-        return new LeaderRequests(
-                replication.cluster(),
-                replication.status(),
-                client,
-                network.loops(),
-                requestThreads,
-                replication.requestTimeout());
+    private PeerCalls calls() {
+        return PeerCalls.over(client, network.loops(), requestThreads);
     }
 
     /** Creates the connections of this member, once its identity is known. Does not connect yet. */

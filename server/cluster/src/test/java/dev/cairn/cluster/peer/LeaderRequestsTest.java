@@ -58,9 +58,7 @@ class LeaderRequestsTest {
     private final LeaderRequests requests = new LeaderRequests(
             cluster,
             new Follower(LEADER, 1, 1, 1),
-            PeerClients.plain(loops),
-            loops.group(),
-            Runnable::run,
+            PeerCalls.over(PeerClients.plain(loops), loops.group(), Runnable::run),
             Duration.ofHours(1));
 
     private volatile boolean clientHasLeft;

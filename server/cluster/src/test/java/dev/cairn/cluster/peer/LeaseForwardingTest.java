@@ -110,7 +110,7 @@ class LeaseForwardingTest {
                 (request, done) -> done.fail(EtcdError.STOPPED),
                 System::nanoTime,
                 Duration.ofSeconds(7));
-        new LeaseForwarding(lessor, reads, renewals, Duration.ofSeconds(1), this::read, responses).addTo(router);
+        new LeaseForwarding(lessor, reads, renewals, () -> {}, this::read, responses).addTo(router);
         lessor.grant(LEASE, 60, System.nanoTime());
         lessor.restore();
         lessor.promote(System.nanoTime(), 0);

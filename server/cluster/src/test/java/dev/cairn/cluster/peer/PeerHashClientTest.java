@@ -136,8 +136,8 @@ class PeerHashClientTest {
                 (request, done) -> done.fail(EtcdError.STOPPED),
                 System::nanoTime,
                 Duration.ofSeconds(7));
-        LeaseForwarding leases = new LeaseForwarding(
-                lessor, reads, renewals, Duration.ofSeconds(1), Runnable::run, store.responseMemory());
+        LeaseForwarding leases =
+                new LeaseForwarding(lessor, reads, renewals, () -> {}, Runnable::run, store.responseMemory());
         return pages.router(leases, () -> new StatusHandlers.Versions("", "", ""));
     }
 

@@ -11,6 +11,9 @@ public interface LeaderLessor {
     /** Renews a lease. Completes with its TTL in seconds, or 0 when there is no such lease. */
     void renew(long lease, Completion<Long> completion);
 
+    /** Tells the leader that this member holds renewals up. The report may get lost, and etcd ignores it. */
+    void reportHeld();
+
     /**
      * Reads the remaining TTL of a lease. Completes with a response without header; its TTL is -1 when there is no such
      * lease.

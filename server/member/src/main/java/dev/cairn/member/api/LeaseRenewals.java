@@ -60,20 +60,10 @@ public final class LeaseRenewals {
         this.timeouts = new DelayedTasks(clock, timeout);
     }
 
-    /** The clock on which leases expire. */
-    public NanoClock clock() {
-        return clock;
-    }
-
     /** Completes with RENEWED, UNKNOWN or NOT_PRIMARY. Fails as a read or a proposal does, but not by a new leader. */
     public void renew(long lease, Completion<Renewal> then) {
-        extend(lease);
-        renewAfter(revocationPending.test(lease), lease, then);
-    }
-
-    /** Extends a lease whose renewal has arrived, so that it does not expire while the response has to wait. */
-    public void extend(long lease) {
         lessor.extend(lease, clock.nanos());
+        renewAfter(revocationPending.test(lease), lease, then);
     }
 
     private void renewAfter(boolean linearizable, long lease, Completion<Renewal> then) {

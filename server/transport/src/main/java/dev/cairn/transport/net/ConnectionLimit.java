@@ -145,6 +145,7 @@ public final class ConnectionLimit {
     }
 
     private void warn() {
+        ThreadOwner.countRefusal();
         long total = refused.incrementAndGet();
         long now = System.nanoTime();
         long due = nextWarningNanos.get();
