@@ -61,7 +61,7 @@ final class Disturbances {
 
     void sortInTransactions(int member) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
-        txn.addSuccessBuilder().setRequestPut(putOf("sorted", ""));
+        txn.addSuccessBuilder().setRequestPut(putOf("/sorted", ""));
         txn.addSuccessBuilder()
                 .setRequestRange(prefixOf("/").setSortTarget(SortTarget.VALUE).setKeysOnly(true));
         repeat(8, client -> client.at(member).txn(txn));
