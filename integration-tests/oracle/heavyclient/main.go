@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -98,13 +99,22 @@ func (c *client) grant(ctx context.Context, index int) {
 	check(exitRefused, "grant", err)
 	renewals, err := c.etcd.KeepAlive(ctx, lease.ID)
 	check(exitRefused, "renewal", err)
-	go func() {
-		for range renewals {
-		}
-		end(exitLeaseLost, "a renewed lease was lost")
-	}()
+	go c.awaitLoss(ctx, lease.ID, renewals)
 	_, err = c.etcd.Put(ctx, key(c.Prefix+"leased/", index), "", clientv3.WithLease(lease.ID))
 	check(exitRefused, "put with a lease", err)
+}
+
+// awaitLoss tells a lease that the server has ended from one that the library has given up, which it does after five
+// seconds without a first response, or a TTL without a later one.
+func (c *client) awaitLoss(ctx context.Context, id clientv3.LeaseID, renewals <-chan *clientv3.LeaseKeepAliveResponse) {
+	responses, last, longest := 0, time.Now(), time.Duration(0)
+	for range renewals {
+		responses, last, longest = responses+1, time.Now(), max(longest, time.Since(last))
+	}
+	seen := fmt.Sprintf("%d responses at most %v apart, then none for %v", responses, longest, time.Since(last))
+	left, err := c.etcd.TimeToLive(ctx, id)
+	check(exitLeaseLost, "a renewed lease was lost after "+seen, err)
+	end(exitLeaseLost, "a renewed lease was lost after %s; the server gives it %d s", seen, left.TTL)
 }
 
 func readEvents(watch clientv3.WatchChan, missing int) {

@@ -314,13 +314,10 @@ final class MemberRun {
                     resume();
                     member.stop();
                 } else {
-                    // Nothing is committed or applied while the connections are cut.
                     pauseDuties();
                     networkResumed.complete(null);
                     closePort();
-                    member.disconnect();
-                    resume();
-                    server().close();
+                    member.abort(this::resume);
                 }
             } catch (OutOfMemoryError e) {
                 // The next attempt needs the event loop.

@@ -2,13 +2,11 @@ package dev.cairn.it.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
-import dev.cairn.config.AuditSettings;
 import dev.cairn.telemetry.logging.LineEncoder;
 import dev.cairn.threads.ThreadOwner;
 import java.util.List;
@@ -32,12 +30,12 @@ final class HostedLog extends Filter<ILoggingEvent> {
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         Appender<ILoggingEvent> output = root.getAppender("log");
         root.iteratorForAppenders().forEachRemaining(root::detachAppender);
+        // This filter comes first, because the output's own drops all lines while "etcdutl preflight" runs in this JVM.
+        List<Filter<ILoggingEvent>> own = output.getCopyOfAttachedFiltersList();
+        output.clearAllFilters();
         output.addFilter(new HostedLog());
+        own.forEach(output::addFilter);
         root.addAppender(output);
-        // While "etcdutl preflight" runs in this JVM, it switches the root logger off.
-        for (String name : List.of("dev.cairn", "raft", AuditSettings.LOGGER)) {
-            root.getLoggerContext().getLogger(name).setLevel(Level.INFO);
-        }
     }
 
     private HostedLog() {}

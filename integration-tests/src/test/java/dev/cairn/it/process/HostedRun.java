@@ -91,13 +91,9 @@ final class HostedRun implements ServerRun, ProcessControl {
     }
 
     private void abort(ListeningMember member) {
-        // Nothing is committed or applied while the connections are cut.
         CompletableFuture<Void> cut = new CompletableFuture<>();
         loops.getLast().threads().pauseUntil(cut);
-        member.disconnect();
-        cut.complete(null);
-        member.server().store().flusher().abandon();
-        member.server().close();
+        member.abort(() -> cut.complete(null));
     }
 
     private static void release(EventLoops each) {

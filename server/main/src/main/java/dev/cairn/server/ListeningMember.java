@@ -143,6 +143,19 @@ public final class ListeningMember {
         server.close();
     }
 
+    /**
+     * Ends the member as a crash does: its connections are cut, and its store is not flushed again. The caller has paused
+     * its duties, so that nothing is committed or applied meanwhile.
+     *
+     * @param resume ends that pause
+     */
+    public void abort(Runnable resume) {
+        disconnect();
+        server.store().flusher().abandon();
+        resume.run();
+        server.close();
+    }
+
     /** Closes the ports and their connections at once. The caller closes the server afterwards. */
     public void disconnect() {
         clients.cut();

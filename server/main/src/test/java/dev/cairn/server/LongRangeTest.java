@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.ListenableFuture;
@@ -8,11 +9,14 @@ import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
+import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
 import dev.cairn.proto.etcdserverpb.CompactionResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest.SortOrder;
+import dev.cairn.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.etcdserverpb.RequestOp;
 import dev.cairn.proto.etcdserverpb.TxnRequest;
@@ -21,6 +25,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -128,6 +133,29 @@ class LongRangeTest {
                 .flatMap(chunk -> chunk.getRangeResponse().getKvsList())
                 .hasSize(20);
         await().until(() -> responseBytes() == 0);
+    }
+
+    @Test
+    void shouldStreamExactlyTheRangeOrRefuse() throws Exception {
+        fill();
+        for (SortTarget target : EnumSet.complementOf(EnumSet.of(SortTarget.UNRECOGNIZED))) {
+            for (SortOrder order : EnumSet.complementOf(EnumSet.of(SortOrder.UNRECOGNIZED))) {
+                RangeRequest request = ALL.toBuilder()
+                        .setSortTarget(target)
+                        .setSortOrder(order)
+                        .setLimit(15)
+                        .build();
+                RangeResponse.Builder merged = RangeResponse.newBuilder();
+                Throwable refusal = catchThrowable(
+                        () -> kv.rangeStream(request).forEachRemaining(chunk -> merged.mergeFrom(chunk.getRangeResponse())));
+                if (target == SortTarget.KEY && order != SortOrder.DESCEND) {
+                    assertThat(refusal).isNull();
+                    assertThat(merged.build()).isEqualTo(kv.range(request));
+                } else {
+                    assertThat(refusal).as("%s %s", target, order).hasMessageContaining(EtcdError.RANGE_STREAM_SORT.message());
+                }
+            }
+        }
     }
 
     @Test

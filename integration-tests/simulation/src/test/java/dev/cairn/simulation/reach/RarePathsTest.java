@@ -3,6 +3,7 @@ package dev.cairn.simulation.reach;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.simulation.Search;
+import dev.cairn.testing.ChildJvm;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.io.InputStream;
@@ -100,15 +101,12 @@ class RarePathsTest {
                 RT.class.getProtectionDomain().getCodeSource().getLocation().toURI());
         Path executed = directory.resolve("search.exec");
         Path output = directory.resolve("search.log");
-        Process search = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-javaagent:" + agent + "=destfile=" + executed
-                                + ",includes=dev.cairn.*,excludes=dev.cairn.proto.*",
-                        "-Dcairn.seeds=" + seed,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Search.class.getName(),
-                        Integer.toString(SECONDS))
+        List<String> options = List.of(
+                // The search is bound by the CPU for minutes, so it needs the optimizing compiler.
+                "-XX:TieredStopAtLevel=4",
+                "-javaagent:" + agent + "=destfile=" + executed + ",includes=dev.cairn.*,excludes=dev.cairn.proto.*",
+                "-Dcairn.seeds=" + seed);
+        Process search = ChildJvm.of(options, Search.class, Integer.toString(SECONDS))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();

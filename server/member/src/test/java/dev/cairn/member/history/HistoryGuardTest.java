@@ -159,7 +159,7 @@ class HistoryGuardTest {
         assertThat(one.guard.failure())
                 .isInstanceOfSatisfying(
                         DivergedException.class, e -> assertThat(e.isOutvoted()).isTrue())
-                .hasMessageContaining("at log index 2");
+                .hasMessageContaining("at log index 2, in alarms (table alarm). ");
         assertThat(two.guard.mustStop() || three.guard.mustStop()).isFalse();
         assertThat(two.hears(three)).isTrue();
     }

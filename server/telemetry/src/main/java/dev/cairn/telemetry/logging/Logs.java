@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.LogManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,9 @@ import org.slf4j.spi.LoggingEventBuilder;
 public final class Logs {
     /** Marks the last line of a failing process, which is written with level fatal. */
     public static final Marker FATAL = MarkerFactory.getMarker("FATAL");
+
+    /** The running calls of {@link #quietly}. They cover all threads, because event loops log for the work too. */
+    private static final AtomicInteger QUIET = new AtomicInteger();
 
     private static volatile @Nullable OutputAppender opened;
 
@@ -93,15 +97,13 @@ public final class Logs {
         }
     }
 
-    /** Silences the log meanwhile. It is for a tool that runs a part of the server's start only to see it succeed. */
+    /** Silences the output meanwhile. It is for a tool that runs a part of the server's start only to see it succeed. */
     public static void quietly(Runnable work) {
-        var root = ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
-        Level before = root.getLevel();
-        root.setLevel(Level.OFF);
+        QUIET.incrementAndGet();
         try {
             work.run();
         } finally {
-            root.setLevel(before);
+            QUIET.decrementAndGet();
         }
     }
 
@@ -221,7 +223,7 @@ public final class Logs {
             public FilterReply decide(ILoggingEvent event) {
                 boolean hidden = !event.getLevel().isGreaterOrEqual(level)
                         && event.getLoggerName().startsWith("io.");
-                return hidden ? FilterReply.DENY : FilterReply.NEUTRAL;
+                return hidden || QUIET.get() > 0 ? FilterReply.DENY : FilterReply.NEUTRAL;
             }
         });
         // The AWS SDK's debug lines contain the headers of requests, with their tokens.
