@@ -15,7 +15,8 @@ is_private() {
 # Prints what a cache holds for, and nothing else that a copy of the distribution could change.
 cache_inputs() (
     set +f
-    printf '%s\n' "${java_home#"$dist"/}" "$java_full" "$required"
+    real_home=$(CDPATH='' cd -P -- "$java_home" && pwd)
+    printf '%s\n' "${real_home#"$dist"/}" "$java_full" "$required"
     # The JVM refuses the cache of another build of its version, and that of a runtime with other modules.
     JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' "$java_home/bin/java" -Xinternalversion 2>/dev/null
     wc -c 2>/dev/null <"$java_home/lib/modules"

@@ -1,11 +1,21 @@
 # Part of bin/etcd: reads the user's variables and JVM options.
 # shellcheck shell=sh
 
-# Sets "user_options" to the options of all four variables, without the quotes that the JVM removes.
+# Prints each option of its input on a line. As for the JVM, quotes may enclose an option or a part of it, and a carriage
+# return is a blank.
+split_options() {
+    grep -oE "(\"[^\"]*\"|'[^']*'|[^\"'[:space:]])+"
+}
+
+# Sets "user_options" to one word for each option of all four variables. It has no quotes, and "_" for blanks in them.
 join_options() {
     user_options="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${CAIRN_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
     case $user_options in
-        *[\"\']*) user_options=$(printf %s "$user_options" | tr -d "\"'") ;;
+        *[\"\'[:cntrl:]]*)
+            user_options=$(printf '%s\n' "$user_options" | split_options | tr -d "\"'" | tr ' \t' __)
+            # The shell splits this variable, and would leave a carriage return in its last option.
+            [ -z "${CAIRN_JAVA_OPTS:-}" ] || CAIRN_JAVA_OPTS=$(printf %s "$CAIRN_JAVA_OPTS" | tr '\r' ' ')
+            ;;
     esac
 }
 
@@ -13,7 +23,7 @@ join_options() {
 # size the heap to "sizes".
 read_settings() {
     collector=${CAIRN_GC:-} profile=${CAIRN_PROFILE:-} limits='' sizes='' own_generations='' declared='' percentage=''
-    monitored=''
+    monitored='' logs_to_file=''
     case $collector in
         '' | serial | parallel) ;;
         *) warn "CAIRN_GC=$collector is neither serial nor parallel; using serial" ;;
@@ -37,23 +47,23 @@ read_settings() {
             -XX:MaxRAMPercentage=[1-9]*) sizes="$sizes $option -XX:ErgoHeapSizeLimit=0" percentage=${option#*=} ;;
             -XX:M??RAMPercentage=*) sizes="$sizes $option -XX:ErgoHeapSizeLimit=0" ;;
             -Xshare:* | -XX:SharedArchiveFile=* | -XX:ArchiveClassesAtExit=* | -XX:AOT*) CAIRN_CACHE=off ;;
-            -javaagent:* | -agentlib:* | -agentpath:* | -Dcom.sun.management* | -XX:StartFlightRecording*)
+            -javaagent:* | -agentlib:* | -agentpath:* | -Xrun* | -Dcom.sun.management* | -XX:StartFlightRecording*)
                 monitored=${option%%=*}
                 ;;
             -XX:+UseCompactObjectHeaders | -XX:-UseCompressedClassPointers) drop_if_it_corrupts "$option" ;;
+            @* | -XX:VMOptionsFile=* | -XX:Flags=*) keep_class_pointers ;;
+            -Xlog:*:* | -Xloggc:*) logs_to_file=perhaps ;;
         esac
     done
     apply_max_ram
 }
 
-# Removes from the user's four variables the options whose beginning matches an extended regular expression. As for the
-# JVM, quotes may enclose an option or a part of it.
+# Removes from the user's four variables the options whose beginning matches an extended regular expression.
 drop_options() {
-    pattern="\"($1)[^\"]*\"|'($1)[^']*'|($1)(\"[^\"]*\"|'[^']*'|[^\"'[:space:]])*"
     for variable in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS CAIRN_JAVA_OPTS _JAVA_OPTIONS; do
-        value=$(printenv "$variable" | sed -E "s/(^|[[:space:]])($pattern)//g")
+        value=$(printenv "$variable" | split_options | sed -E "h; s/[\"']//g; \\#^($1)#d; g" | tr '\n' ' ')
         case $value in
-            *[![:space:]]*) export "$variable=$value" ;;
+            *[![:space:]]*) export "$variable=${value% }" ;;
             *) unset "$variable" ;;
         esac
     done
@@ -68,11 +78,18 @@ drop_if_it_corrupts() {
     drop_options "-XX:.${1#-XX:?}"
 }
 
+# This script reads no file of options, so it overrides what one may say. The JVM warns that the option is deprecated,
+# which is why it is not always set.
+keep_class_pointers() {
+    [ "$java_version" -ge "$JAVA_COPIES_RIGHT" ] || enforced="$enforced -XX:+UseCompressedClassPointers"
+}
+
 # A tool inherits the variables that were meant for the member. With the member's agent or JMX, it would not start,
-# because the member holds their ports. A flight recording would overwrite that of the member.
+# because the member holds their ports. A flight recording or a log file would replace that of the member.
 drop_monitoring() {
+    [ -z "$logs_to_file" ] || drop_options '-Xlog:[^:]*:(file=|[^:]*[./])|-Xloggc:'
     [ -n "$monitored" ] || return 0
-    drop_options '-(javaagent|agentlib|agentpath):|-Dcom[.]sun[.]management|-XX:StartFlightRecording'
+    drop_options '-(javaagent|agentlib|agentpath):|-Xrun|-Dcom[.]sun[.]management|-XX:StartFlightRecording'
     monitored=''
 }
 

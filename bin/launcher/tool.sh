@@ -63,6 +63,7 @@ fit_tool() {
         "$main":--version | "$main":-version | "$main":--help | "$main":-help | "$main":-h) task=text ;;
         *.etcdutl.Main:version | *.etcdutl.Main:help) task=text ;;
         *.etcdutl.Main:*) task=work ;;
+        *' --help' | *' -h') task=work ;;
         *) return 0 ;;
     esac
     drop_monitoring

@@ -11,6 +11,7 @@ import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.testing.Seed;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -19,10 +20,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -68,13 +71,12 @@ class JvmOptionsTest {
     }
 
     /** The path of the JDK is part of the name of a cache, so none that exists is found. */
-    private Command.Result printBeforeTheFirstCache(String variable, String options) {
-        return print(
-                variable,
-                options,
-                "env",
-                "CAIRN_CACHE=" + directory.resolve("cache"),
-                "CAIRN_JAVA_HOME=" + System.getProperty("java.home") + "/.");
+    private Command.Result printBeforeTheFirstCache(String variable, String options) throws IOException {
+        Path jdk = Files.createTempDirectory(directory, "jdk");
+        for (String name : List.of("bin", "lib", "release")) {
+            Files.createSymbolicLink(jdk.resolve(name), Path.of(System.getProperty("java.home"), name));
+        }
+        return print(variable, options, "env", "CAIRN_CACHE=" + directory.resolve("cache"), "CAIRN_JAVA_HOME=" + jdk);
     }
 
     private static String flag(Command.Result result, String name) {
@@ -98,7 +100,8 @@ class JvmOptionsTest {
             4g,       2,     1024, Serial,    4, true
             16g,      16,    2048, Serial,    4, true
             """)
-    void shouldFollowTheLimits(String memory, int cores, long heap, String collector, String tier, boolean creates) {
+    void shouldFollowTheLimits(String memory, int cores, long heap, String collector, String tier, boolean creates)
+            throws IOException {
         Command.Result result = printBeforeTheFirstCache(
                 "CAIRN_JAVA_OPTS", "-XX:MaxRAM=" + memory + " -XX:ActiveProcessorCount=" + cores);
         assertThat(mebibytes(result, "MaxHeapSize")).isEqualTo(heap);
@@ -170,7 +173,7 @@ class JvmOptionsTest {
 
     /** The script reads all variables as one list, so one variable stands for all. */
     @Test
-    void shouldMakeWayForTheUsersHeapCollectorAndCache() {
+    void shouldMakeWayForTheUsersHeapCollectorAndCache() throws IOException {
         String variable = "JAVA_TOOL_OPTIONS";
         assertThat(mebibytes(print(variable, "-Xmx128m -XX:+UseParallelGC"), "MaxHeapSize"))
                 .isEqualTo(128);
@@ -192,9 +195,48 @@ class JvmOptionsTest {
         assertThat(asked.err())
                 .contains("ignoring -XX:+UseCompactObjectHeaders", "ignoring -XX:-UseCompressedClassPointers");
 
-        Path file = Files.writeString(directory.resolve("options"), "-XX:+UseCompactObjectHeaders");
-        assertThat(flag(run(DRY_RUN, variable, "-XX:VMOptionsFile=" + file), "UseCompactObjectHeaders"))
-                .isEqualTo("false");
+        Path file = Files.writeString(
+                directory.resolve("options"), "-XX:+UseCompactObjectHeaders -XX:-UseCompressedClassPointers");
+        Command.Result fromFile = run(DRY_RUN, variable, "-XX:VMOptionsFile=" + file);
+        assertThat(flag(fromFile, "UseCompactObjectHeaders")).isEqualTo("false");
+        assertThat(fromFile.out()).doesNotContainPattern("UseCompressedClassPointers += false");
+    }
+
+    /** Goal: the script reads options where the JVM does. Method: the same options with random quotes and blanks. */
+    @Test
+    @EnabledForJreRange(maxVersion = 26)
+    void shouldSplitOptionsAsTheJvmDoes() {
+        long seed = Seed.choose();
+        Random random = new Random(seed);
+        List<String> options = new ArrayList<>(List.of("-XX:-UseCompressedClassPointers", "-XX:+UseG1GC"));
+        options.replaceAll(option -> {
+            String quote = random.nextBoolean() ? "'" : "\"";
+            int from = random.nextInt(option.length());
+            return option.substring(0, from) + quote + option.substring(from) + quote;
+        });
+        options.add("-XX:OnError=\"report -Xmx64m -javaagent:x -XX:+UseSerialGC\"");
+        Collections.shuffle(options, random);
+        String value = String.join(List.of(" ", "\t", "\r", "\r\n").get(random.nextInt(4)), options) + "\r";
+
+        Command.Result result = print("JAVA_TOOL_OPTIONS", value);
+        assertThat(result.out()).as(Seed.replay(seed)).doesNotContainPattern("UseCompressedClassPointers += false");
+        assertThat(flag(result, "UseG1GC")).isEqualTo("true");
+        assertThat(Long.parseLong(flag(result, "MaxHeapSize"))).isGreaterThan(64L << 20);
+        assertThat(result.out()).contains("report -Xmx64m -javaagent:x -XX:+UseSerialGC");
+    }
+
+    @Test
+    void shouldLeaveTheMembersLogAndDebuggerToTheMember() {
+        Path log = directory.resolve("gc.log");
+        String options = "-Xlog:gc:file=" + log + " -Xrunjdwp:transport=none";
+        for (String command : List.of("utl version", " gateway --help")) {
+            List<String> line =
+                    List.of("sh", "-c", "exec \"$0\"" + command, Programs.ours().toString());
+            Command.start(line, Map.of("JAVA_TOOL_OPTIONS", options), directory)
+                    .await(LIMIT)
+                    .success();
+        }
+        assertThat(log).doesNotExist();
     }
 
     /** A tool keeps the optimizing compiler, without which a large restore takes half as long again. */

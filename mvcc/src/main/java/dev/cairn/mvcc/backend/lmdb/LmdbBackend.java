@@ -122,13 +122,22 @@ public final class LmdbBackend implements Backend {
             ReaderTable.load();
         } catch (LinkageError e) {
             throw new BackendException(
-                    "cannot load the native library of LMDB. It and the library of jffi are unpacked to "
+                    "cannot load the native library of LMDB (" + rootCause(e)
+                            + "). If a class is missing, do not minimize"
+                            + " the jar. If access is denied, add --enable-native-access. Otherwise, it and the library"
+                            + " of jffi are unpacked to "
                             + System.getProperty("java.io.tmpdir")
                             + ", which must not be mounted with noexec. Set another directory with -Djava.io.tmpdir,"
                             + " or the locations of both libraries with -Dlmdbjava.native.lib and"
                             + " -Djffi.boot.library.path",
                     e);
         }
+    }
+
+    private static String rootCause(Throwable failure) {
+        return failure.getCause() instanceof Throwable cause
+                ? rootCause(cause)
+                : failure.toString().lines().findFirst().orElse("");
     }
 
     /** LMDB 1.0 has another file format. It would reject an intact store as invalid, which counts as damage. */
