@@ -53,6 +53,14 @@ public enum GrantRule {
                                 hasSameRange(each, granted) && each.getPermTypeValue() != granted.getPermTypeValue());
     }
 
+    /** The types with which a role has exactly the range of a grant. There are several after repeated grants in etcd. */
+    public static List<Integer> typesOf(List<Permission> held, Permission granted) {
+        return held.stream()
+                .filter(each -> hasSameRange(each, granted))
+                .map(Permission::getPermTypeValue)
+                .toList();
+    }
+
     static boolean hasSameRange(Permission one, Permission other) {
         return one.getKey().equals(other.getKey()) && one.getRangeEnd().equals(other.getRangeEnd());
     }

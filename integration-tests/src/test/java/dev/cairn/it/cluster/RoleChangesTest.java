@@ -44,6 +44,20 @@ class RoleChangesTest {
             cluster.client(1).permit("app", prefix(READ));
 
             assertThat(typesOfThePrefix(cluster.client(0))).containsExactly(READ);
+
+            cluster.client(1).permit("app", prefix(READ));
+            assertThat(typesOfThePrefix(cluster.client(0)))
+                    .as("after a repetition")
+                    .containsExactly(READ);
+            for (int round = 0; round < 10; round++) {
+                cluster.client(1).permit("app", prefix(READWRITE));
+                Parallel.forEach(
+                        List.of(READ, Permission.Type.WRITE),
+                        type -> cluster.client(1).permit("app", prefix(type)));
+                assertThat(typesOfThePrefix(cluster.client(0)))
+                        .as("after two at once")
+                        .hasSize(1);
+            }
             Buckets.awaitEqual(cluster);
         }
     }

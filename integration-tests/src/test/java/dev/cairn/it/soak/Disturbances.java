@@ -64,7 +64,8 @@ final class Disturbances {
         txn.addSuccessBuilder().setRequestPut(putOf("/sorted", ""));
         txn.addSuccessBuilder()
                 .setRequestRange(prefixOf("/").setSortTarget(SortTarget.VALUE).setKeysOnly(true));
-        repeat(8, client -> client.at(member).txn(txn));
+        TxnRequest request = txn.build();
+        repeat(8, client -> client.at(member).txn(request.toBuilder()));
     }
 
     /** Thousands of leases are renewed at once on one stream, and then left to expire. */

@@ -8,6 +8,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.it.process.Programs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,6 +76,19 @@ class KeysClusterTest {
 
     private static JsonObject node(V2Client.Response response) {
         return JsonParser.parseString(response.body()).getAsJsonObject().getAsJsonObject("node");
+    }
+
+    @Test
+    @MostlyWaits
+    void shouldRemoveAnExpiredDirectoryWhileEtcdLeads(@TempDir Path directory) {
+        try (ProcessCluster mixed = ProcessCluster.bootstrap(directory, Programs.real("etcd"), ours())) {
+            mixed.makeLeader(0);
+            assertThat(client(mixed, 1).put("/d", "dir=true&ttl=3").status()).isEqualTo(201);
+            assertThat(client(mixed, 1).put("/d/x", "value=1").status()).isEqualTo(201);
+            await().atMost(Duration.ofSeconds(30))
+                    .untilAsserted(() -> assertThat(mixed.client(0).values("/_cairn/v2/keys/", "/_cairn/v2/keys0"))
+                            .isEmpty());
+        }
     }
 
     @Test

@@ -50,6 +50,7 @@ final class V2Api implements Extension {
     private static final KeyRange EXPIRING = new KeyRange(NodeLayout.expiringBegin(), NodeLayout.expiringEnd());
 
     private final MemberStatus status;
+    private final Replication replication;
     private final StoreReads keys;
     private final Executor readers;
     private final AuditLog audit;
@@ -63,7 +64,7 @@ final class V2Api implements Extension {
         audit = resources.files.audit;
         readers = resources.pools.readers;
         Metrics metrics = resources.metrics;
-        Replication replication = core.replication();
+        replication = core.replication();
         status = replication.status();
         keys = core.stateMachine().store();
         requesters = users.requesters();
@@ -116,7 +117,11 @@ final class V2Api implements Extension {
 
     private boolean mayHaveToSweep() {
         try {
-            return status.isLeader() && keys.holdsAny(EXPIRING);
+            // A leader that runs etcd knows nothing of v2. A replica writes nothing by itself.
+            boolean standsIn = status.hasLeader()
+                    && !replication.isReplica()
+                    && !replication.peers().runsCairn(status.leader());
+            return (status.isLeader() || standsIn) && keys.holdsAny(EXPIRING);
         } catch (KvException e) {
             // The revision was just compacted. The next call comes soon.
             return false;

@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;
+import dev.cairn.proto.etcdserverpb.AlarmRequest;
+import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthRoleGetRequest;
 import dev.cairn.proto.etcdserverpb.AuthUserGetRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
+import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,8 +24,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -117,6 +123,33 @@ class V2ApiTest {
                 .extracting(Permission::getPermType)
                 .containsExactly(Permission.Type.WRITE);
         put(401, "/v2/auth/roles/dev", "bob:bp", "{\"role\":\"dev\",\"grant\":{\"kv\":{\"read\":[\"/y\"]}}}");
+    }
+
+    @Test
+    void shouldDeleteAndKeepNodesAliveInAFullStore() throws IOException, InterruptedException {
+        put(201, "/v2/keys/directory/file?value=1", "", "");
+        put(201, "/v2/keys/kept?value=1&ttl=3", "", "");
+        put(201, "/v2/keys/left?dir=true&ttl=3", "", "");
+        put(201, "/v2/keys/left/file?value=1", "", "");
+        var unused = MaintenanceGrpc.newBlockingStub(member.anonymous())
+                .alarm(AlarmRequest.newBuilder()
+                        .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                        .setMemberID(1)
+                        .setAlarm(AlarmType.NOSPACE)
+                        .build());
+
+        assertThat(send("DELETE", "/v2/keys/directory?recursive=true", "", "").statusCode())
+                .isEqualTo(200);
+        RangeRequest all = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(PREFIX + "/"))
+                .setRangeEnd(ByteString.copyFromUtf8(PREFIX + "0"))
+                .build();
+        Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+            put(500, "/v2/keys/kept?ttl=3&refresh=true&prevExist=true", "", "");
+            assertThat(KVGrpc.newBlockingStub(member.anonymous()).range(all).getKvsList())
+                    .extracting(left -> left.getKey().toStringUtf8())
+                    .containsExactly(PREFIX + "/kept");
+        });
     }
 
     private static PutRequest key(String name) {

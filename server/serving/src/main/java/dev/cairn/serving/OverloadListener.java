@@ -15,4 +15,7 @@ public interface OverloadListener {
     }
 
     void onLoss(Loss loss, @Nullable SocketAddress client);
+
+    /** Unlike {@link #onLoss}, this is called for every loss. */
+    default void onEachLoss() {}
 }

@@ -6,7 +6,6 @@ import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryQueue;
 import dev.cairn.memory.MemoryQueue.Kind;
 import dev.cairn.memory.MemoryUse;
-import dev.cairn.threads.ThreadOwner;
 import io.grpc.Status;
 import java.net.SocketAddress;
 import java.util.Map;
@@ -117,7 +116,7 @@ public final class PortMemory {
     }
 
     void report(OverloadListener.Loss loss, @Nullable SocketAddress client, long connectionBytes) {
-        ThreadOwner.countRefusal();
+        listener.onEachLoss();
         long now = System.nanoTime();
         Long last = loggedNanos.get(loss);
         if (last != null && now - last < LOG_PAUSE_NANOS) {

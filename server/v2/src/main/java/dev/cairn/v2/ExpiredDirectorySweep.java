@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes the contents of expired directories. The lease deletes only the directory's marker, which hides everything
- * below it. Runs on the leader. Each transaction is conditional on the state it was based on, so that two members
+ * below it. Runs on the leader, or on all Cairn voters while etcd leads. Each transaction is conditional on the state it was based on, so that two members
  * sweeping at once, or one that stops halfway, do no harm. Confined to the callbacks of the store.
  */
 public final class ExpiredDirectorySweep {
@@ -94,12 +94,13 @@ public final class ExpiredDirectorySweep {
 
     /** Completes with whether the keys were removed, see {@link WritePlan#sweep}. */
     static CompletionStage<Boolean> remove(V3Store v3, Node ended, long nowNanos, @Nullable ByteString entry) {
-        return v3.txn(WritePlan.sweep(ended.path(), nowNanos, entry, ended)).thenApply(response -> {
-            if (response.getSucceeded()) {
-                v3.swept(ended.path(), response.getHeader().getRevision());
-            }
-            return response.getSucceeded();
-        });
+        return WritePlan.send(v3, WritePlan.sweep(ended.path(), nowNanos, entry, ended))
+                .thenApply(response -> {
+                    if (response.getSucceeded()) {
+                        v3.swept(ended.path(), response.getHeader().getRevision());
+                    }
+                    return response.getSucceeded();
+                });
     }
 
     /** The creation revision of the directory as stored in its entry; 0 stands for the revision of the entry itself. */

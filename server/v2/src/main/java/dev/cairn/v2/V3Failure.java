@@ -17,6 +17,8 @@ public final class V3Failure extends RuntimeException {
         QUOTA_EXCEEDED,
         /** Refused for another reason. As after the ones above, nothing was written. */
         REFUSED,
+        /** The store is full. The write that has filled it is applied, and later ones are not. */
+        NO_SPACE,
         /** A write may have been applied. */
         OTHER
     }

@@ -35,6 +35,9 @@ public interface V3Store {
     /** Revokes a lease that no node uses any longer. There is no result: if it fails, the lease expires on its own. */
     void revoke(long lease);
 
+    /** Gives a lease its TTL again. There is no result. */
+    default void renew(long lease) {}
+
     /** A transaction has deleted the keys that an expired directory had left. */
     default void swept(String directory, long revision) {}
 

@@ -126,7 +126,7 @@ final class WriteBatch {
         List<CompletableFuture<?>> grants = new ArrayList<>();
         for (Planned one : round) {
             if (one.write().lacksLease(one.plan())) {
-                grants.add(one.write().grantLease(v3).toCompletableFuture());
+                grants.add(one.write().grantLease(v3, found.node()).toCompletableFuture());
             }
         }
         return grants.isEmpty() ? commit(round) : allOf(grants).thenCompose(granted -> decide(found, occupied));

@@ -11,6 +11,8 @@ import dev.cairn.proto.etcdserverpb.TxnResponse;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +48,30 @@ record WritePlan(
                     .build()));
         }
         return txn.build();
+    }
+
+    /**
+     * Sends a transaction. A full store refuses every put, so a deletion is then sent again without its record. Waits see it
+     * as one by a v3 client.
+     */
+    static CompletionStage<TxnResponse> send(V3Store v3, TxnRequest txn) {
+        return v3.txn(txn).exceptionallyCompose(failure -> {
+            List<RequestOp> unrecorded = txn.getSuccessList().stream()
+                    .filter(op -> !op.getRequestPut().getKey().equals(NodeLayout.ACTION))
+                    .toList();
+            if (!V3Failure.isOf(failure, V3Failure.Kind.NO_SPACE)
+                    || unrecorded.stream().anyMatch(RequestOp::hasRequestPut)) {
+                return CompletableFuture.failedStage(failure);
+            }
+            // If the conditions fail now, the first attempt may have been applied.
+            return v3.txn(txn.toBuilder()
+                            .clearSuccess()
+                            .addAllSuccess(unrecorded)
+                            .build())
+                    .thenCompose(response -> response.getSucceeded()
+                            ? CompletableFuture.completedStage(response)
+                            : CompletableFuture.failedStage(failure));
+        });
     }
 
     /** Adds what a blind write learns only from its transaction, which first reads the file and its facts. */

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One write of a client: its deadline, the lease of its node, and its reply. Confined to the {@link WriteBatch} that
@@ -69,12 +70,20 @@ final class WriteRequest {
         return Objects.requireNonNull(plan.node()).expiration() != 0 && lease == 0;
     }
 
-    /** A failure of the store answers the write, and does not fail the stage. */
-    CompletionStage<?> grantLease(V3Store v3) {
+    /**
+     * A failure of the store answers the write, and does not fail the stage. The write may have been meant to keep its
+     * node alive, so the node's lease is renewed then, which works in a full store too.
+     *
+     * @param old the node that the write would replace
+     */
+    CompletionStage<?> grantLease(V3Store v3, @Nullable Node old) {
         long seconds = Math.max(1, EventJson.ttl(expiration, nowNanos));
         return v3.grant(LeaseGrantRequest.newBuilder().setTTL(seconds).build())
                 .thenAccept(granted -> lease = granted.getID())
                 .exceptionally(failure -> {
+                    if (old != null && old.lease() != 0) {
+                        v3.renew(old.lease());
+                    }
                     fail(failure);
                     return null;
                 });
@@ -85,7 +94,7 @@ final class WriteRequest {
      * response, which is empty if the call has failed.
      */
     CompletionStage<Optional<TxnResponse>> commit(V3Store v3, WritePlan plan, TxnRequest transaction) {
-        return v3.txn(transaction).handle((response, failure) -> {
+        return WritePlan.send(v3, transaction).handle((response, failure) -> {
             if (failure != null) {
                 commitFailed(v3, V3Failure.of(failure));
                 return Optional.empty();

@@ -53,10 +53,10 @@ public final class CallerIdentity {
     /**
      * Returns credentials for a call that is checked at each of its steps, such as a wait for a lock. The token must be
      * valid at the first step. Later steps have the current permissions of its user until the login is revoked, even if
-     * the token expires.
+     * the token expires. A call within such a call is one of its steps.
      */
     public CallerIdentity lasting() {
-        return new CallerIdentity(token, session, executor, true, condition);
+        return lasting ? this : new CallerIdentity(token, session, executor, true, condition);
     }
 
     /**

@@ -8,10 +8,10 @@ import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.EntryFields;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
-import dev.cairn.member.loop.LoginFence;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.AuthStatusResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.RequestHeader;
 import java.time.Duration;
@@ -19,8 +19,8 @@ import java.time.Duration;
 /**
  * Proposes an administrator's request so that it cannot follow the entry that ends its login. As in etcd, such an entry
  * needs only a user with the role root when it is applied, whatever has become of that user's password. So the request
- * says at which index its login was valid, and the leader's {@link LoginFence} turns it down if a login has ended since.
- * Then it is checked and proposed again. Other requests pass unchanged. Thread-safe.
+ * says at which index its login was valid, and the leader's {@code LoginFence} puts a request for the status in its place if a
+ * login has ended since. Then it is checked and proposed again. Other requests pass unchanged. Thread-safe.
  *
  * <p>A request whose login has ended fails with AUTH_OLD_REVISION.
  *
@@ -52,7 +52,7 @@ public record LoginProposer(Proposer next, AuthStore users, MemberStatus status,
                 EntryFields.LOGIN_CHECKED_AT,
                 UnknownFieldSet.Field.newBuilder().addVarint(index));
         next.propose(request, completion.after(result -> {
-            if (!LoginFence.hasTurnedDown(result)) {
+            if (!(result.message() instanceof AuthStatusResponse)) {
                 completion.complete(result);
             } else if (clock.nanos() - deadlineNanos < 0) {
                 attempt(request, completion, deadlineNanos);

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * here or at the leader. Only the responses are in order, as in etcd. Thread-safe; never blocks.
  *
  * <p>A stream may always have one renewal unanswered. Further ones are read within the limits of the stream and of the
- * member. A stream that is not read for these limits {@linkplain HeldRenewals holds its renewals}.
+ * member. A stream that is not read for these limits {@linkplain HeldRenewals holds its renewals}. So does each renewal
+ * until its response is sent, because many clients send the next one only then.
  */
 public final class KeepAliveStreams {
     /** The Go client counts a TTL from the response, so a result that has waited longer would promise too much. */
@@ -74,6 +75,8 @@ public final class KeepAliveStreams {
     /** A renewal whose response is not sent yet. Guarded by the lock of its stream. */
     private static final class Turn {
         final long lease;
+        final HeldRenewals.Hold hold;
+        boolean repeated;
         boolean ended;
         long endedNanos;
         long ttlSeconds;
@@ -81,7 +84,8 @@ public final class KeepAliveStreams {
         @Nullable
         EtcdError error;
 
-        Turn(long lease) {
+        Turn(long lease, HeldRenewals.Hold hold) {
+            this.hold = hold;
             this.lease = lease;
         }
     }
@@ -129,7 +133,8 @@ public final class KeepAliveStreams {
             synchronized (lock) {
                 checking = true;
             }
-            return held.holdUntil(Completion.of(permitted -> admit(lease), refusal -> refuse(lease, refusal)));
+            Turn turn = new Turn(lease, held.hold());
+            return Completion.of(permitted -> admit(turn), refusal -> refuse(turn, refusal));
         }
 
         /** The client sends no more renewals. */
@@ -140,8 +145,7 @@ public final class KeepAliveStreams {
             send();
         }
 
-        private void admit(long lease) {
-            Turn turn = new Turn(lease);
+        private void admit(Turn turn) {
             enqueue(turn);
             begin(turn);
             boolean reads;
@@ -158,11 +162,10 @@ public final class KeepAliveStreams {
             }
         }
 
-        private void refuse(long lease, EtcdError refusal) {
+        private void refuse(Turn turn, EtcdError refusal) {
             if (refusal == EtcdError.TOO_MANY_REQUESTS) {
                 held.refused();
             }
-            Turn turn = new Turn(lease);
             enqueue(turn);
             end(turn, 0, refusal);
         }
@@ -193,7 +196,7 @@ public final class KeepAliveStreams {
             });
             local.renew(turn.lease, outcome.after(renewal -> {
                 if (renewal.state() == Renewal.State.NOT_PRIMARY) {
-                    leader.renew(turn.lease, held.holdUntil(outcome));
+                    leader.renew(turn.lease, outcome);
                 } else {
                     outcome.complete(renewal.ttlSeconds());
                 }
@@ -250,6 +253,7 @@ public final class KeepAliveStreams {
         @GuardedBy("lock")
         private Runnable takeFirst() {
             Turn first = turns.remove();
+            first.hold.release();
             if (!turns.isEmpty()) {
                 ahead.decrementAndGet();
             }
@@ -261,14 +265,21 @@ public final class KeepAliveStreams {
             return error != null ? () -> client.fail(error) : () -> client.respond(first.lease, first.ttlSeconds);
         }
 
+        /** A renewal is repeated once at most, or a slow member would spend its time on repetitions. */
         private boolean isStale(Turn turn) {
-            return turn.ended && turn.ttlSeconds > 0 && clock.nanos() - turn.endedNanos >= RESULT_AGE_NANOS;
+            return turn.ended
+                    && !turn.repeated
+                    && turn.ttlSeconds > 0
+                    && clock.nanos() - turn.endedNanos >= RESULT_AGE_NANOS;
         }
 
         @GuardedBy("lock")
         private Runnable repeatStale() {
             List<Turn> stale = turns.stream().filter(this::isStale).toList();
-            stale.forEach(turn -> turn.ended = false);
+            for (Turn turn : stale) {
+                turn.ended = false;
+                turn.repeated = true;
+            }
             return () -> stale.forEach(this::begin);
         }
     }

@@ -2,9 +2,7 @@ package dev.cairn.member.loop;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.EntryFields;
-import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.etcdserverpb.AuthStatusRequest;
-import dev.cairn.proto.etcdserverpb.AuthStatusResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;
@@ -22,11 +20,6 @@ public final class LoginFence {
     private long lastEndIndex = NOT_APPENDED;
 
     LoginFence() {}
-
-    /** Whether this is the result of the entry that has taken the place of a request. */
-    public static boolean hasTurnedDown(StoreResponse result) {
-        return result.message() instanceof AuthStatusResponse;
-    }
 
     /** This member has become the leader. Any entry before its first one may have ended a login. */
     void elected() {

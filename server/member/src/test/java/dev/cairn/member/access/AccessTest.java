@@ -147,6 +147,20 @@ class AccessTest {
         }
     }
 
+    /** A waiting lock renews its lease by a call of its own. */
+    @Test
+    void shouldLetAnInnerCallOutlastTheTokenOfItsOuterCall() {
+        String token = tokens.assign(tokens.draw(), 0, "alice", System.nanoTime());
+        CallerIdentity outer = new CallerIdentity(token, null, eventLoop::add).lasting();
+        access.identify(outer, Completion.of(outcomes::add, outcomes::add));
+        tokens.doWork(System.nanoTime() + TimeUnit.SECONDS.toNanos(2 * TTL_SECONDS));
+
+        access.identify(outer.lasting(), Completion.of(outcomes::add, outcomes::add));
+        assertThat(outcomes).containsExactly(identity("alice"), identity("alice"));
+        assertThat(access.nameOf(new CallerIdentity(token, null, eventLoop::add).lasting()))
+                .isEmpty();
+    }
+
     @Test
     void shouldHaveNoIdentityWithoutTokenAndCertificate() {
         identify(access, null, null);

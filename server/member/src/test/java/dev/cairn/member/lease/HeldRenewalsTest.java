@@ -14,9 +14,12 @@ import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,6 +136,26 @@ class HeldRenewalsTest {
         run(20);
         waiting.forEach(then -> then.complete(new Renewal(Renewal.State.RENEWED, 5)));
 
+        assertThreeSecondsAreLeft();
+    }
+
+    /** The second renewal is done at once, but its client hears of that only after the first. */
+    @Test
+    void shouldHoldWhileAResponseWaitsAndRepeatARenewalOnlyOnce() throws Exception {
+        Queue<Completion<Renewal>> begun = new ArrayDeque<>();
+        KeepAliveStreams.KeepAliveStream stream = new KeepAliveStreams(
+                        (_, then) -> begun.add(then), forwarding, atLeader, LeaseLimits.DEFAULT, () -> now)
+                .open(new Flood());
+        IntStream.range(0, 3).forEach(_ -> stream.receive(LEASE + 1).complete(true));
+        for (int round = 0; round < 2; round++) {
+            List<Completion<Renewal>> all = List.copyOf(begun);
+            begun.clear();
+            all.stream().skip(1).forEach(then -> then.complete(new Renewal(Renewal.State.RENEWED, 5)));
+            run(10);
+            all.getFirst().complete(new Renewal(Renewal.State.RENEWED, 5));
+        }
+
+        assertThat(begun).isEmpty();
         assertThreeSecondsAreLeft();
     }
 

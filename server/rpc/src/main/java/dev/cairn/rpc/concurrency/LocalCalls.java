@@ -102,6 +102,11 @@ public final class LocalCalls implements MemberCalls {
     }
 
     @Override
+    public void renew(long lease) {
+        new Keeper(lease).renew();
+    }
+
+    @Override
     public Runnable followPermission(ByteString key, Consumer<Status> lost) {
         Grant grant = services.access.follow(Caller.credentialsIn(context), review -> {
             EtcdError refusal = review.refusalToWrite(key);
@@ -206,18 +211,19 @@ public final class LocalCalls implements MemberCalls {
         }
 
         void renewLater() {
-            scheduled = services.renewals.schedule(() -> post(this::renew));
+            scheduled = services.renewals.schedule(() -> post(() -> {
+                if (!stopped) {
+                    renew();
+                    renewLater();
+                }
+            }));
         }
 
-        private void renew() {
-            if (stopped) {
-                return;
-            }
+        void renew() {
             endRenewal();
             var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
             renewal = new Receiver<>(LeaseGrpc.getLeaseKeepAliveMethod(), request, renewed -> endRenewal(), end -> {});
             renewal.next();
-            renewLater();
         }
 
         void stop() {

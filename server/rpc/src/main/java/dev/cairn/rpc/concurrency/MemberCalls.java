@@ -24,6 +24,9 @@ public interface MemberCalls {
      */
     Runnable keepAlive(long lease);
 
+    /** Renews the lease once. A failure is ignored. */
+    void renew(long lease);
+
     /** Reports when the caller may no longer write the key, until the returned task is run. */
     Runnable followPermission(ByteString key, Consumer<Status> lost);
 

@@ -52,6 +52,11 @@ final class FakeCalls implements MemberCalls {
     }
 
     @Override
+    public void renew(long lease) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public Runnable keepAlive(long lease) {
         kept.add(lease);
         return () -> kept.remove(lease);

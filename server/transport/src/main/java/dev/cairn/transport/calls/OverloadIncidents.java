@@ -9,6 +9,11 @@ import org.jspecify.annotations.Nullable;
 /** Reports the losses of a port to the diagnosis of its member. Stateless. */
 public final class OverloadIncidents implements OverloadListener {
     @Override
+    public void onEachLoss() {
+        ThreadOwner.countRefusal();
+    }
+
+    @Override
     public void onLoss(Loss loss, @Nullable SocketAddress client) {
         Incident incident = switch (loss) {
             case REQUEST -> Incident.REQUEST_REFUSED;

@@ -22,7 +22,7 @@ public final class ExpiredDirectorySweeper {
     private long begun;
 
     /**
-     * @param wanted whether this member is the leader and there may be expired directories
+     * @param wanted whether it is this member's turn, and there may be expired directories
      * @param store creates the store for one round
      */
     public ExpiredDirectorySweeper(BooleanSupplier wanted, Supplier<V3Store> store, Clocks clocks) {

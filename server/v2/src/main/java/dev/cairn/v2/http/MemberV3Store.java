@@ -158,6 +158,11 @@ public final class MemberV3Store implements V3Store {
     }
 
     @Override
+    public void renew(long lease) {
+        calls.renew(lease);
+    }
+
+    @Override
     public void swept(String directory, long revision) {
         var keys = new AuditRecord.Keys(
                 "delete", new KeyRange(NodeLayout.directory(directory), NodeLayout.directoryEnd(directory)));
@@ -281,6 +286,9 @@ public final class MemberV3Store implements V3Store {
         }
         if (text.equals(EtcdError.LEASE_NOT_FOUND.message())) {
             return V3Failure.Kind.LEASE_NOT_FOUND;
+        }
+        if (text.equals(EtcdError.NO_SPACE.message())) {
+            return V3Failure.Kind.NO_SPACE;
         }
         if (Outcomes.exceedsQuota(status)) {
             return V3Failure.Kind.QUOTA_EXCEEDED;
