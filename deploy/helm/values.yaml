@@ -95,6 +95,8 @@ restore:
   toTime: ""
   toRevision: ""
   branch: ""
+  # "now" keeps the newest users and roles, and "then" restores them too. Needed if access was taken away since the point.
+  users: ""
   # With backup.encryption, the source must be encrypted too, unless this is false.
   encrypted: true
 

@@ -72,6 +72,9 @@ spec:
             {{- with .Values.restore.branch }}
             - {{ print "--branch=" . | quote }}
             {{- end }}
+            {{- with .Values.restore.users }}
+            - --users={{ . }}
+            {{- end }}
             {{- if and $secrets.backup .Values.restore.encrypted }}
             - --backup-key-file=/etc/etcd/backup/{{ .Values.backup.encryption.filename }}
             {{- end }}

@@ -21,4 +21,7 @@ public interface EventListener {
      * {@link RevisionLog#read} returns them.
      */
     default void onLongRevision(long mainRevision) {}
+
+    /** The revision has advanced without events. */
+    default void onRestore() {}
 }

@@ -106,6 +106,7 @@ public final class WatchHub implements EventListener {
      * published. Every watcher continues from its own next revision. Called by the apply loop once readers see the new
      * store.
      */
+    @Override
     public void onRestore() {
         catchUp.submit(publisher.restore());
     }

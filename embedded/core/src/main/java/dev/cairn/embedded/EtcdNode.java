@@ -319,9 +319,8 @@ public final class EtcdNode implements AutoCloseable {
         /**
          * Creates the data directory from a snapshot, now. The directory must be empty. Restore the same snapshot for
          * every member of the {@link #cluster(Map)}, then start them. Revisions continue at least a billion higher, so
-         * that fencing tokens keep growing and watches start over. With one member they also rise with the date, so a
-         * second restore goes above the first. Several members get the same revisions from the same snapshot again;
-         * {@link #restore(Path, Instant)} avoids that.
+         * that fencing tokens keep growing and watches start over. They also rise with the date, so a second restore goes
+         * above the first.
          *
          * @throws EmbeddedEtcdException if that fails
          */
@@ -330,8 +329,8 @@ public final class EtcdNode implements AutoCloseable {
         }
 
         /**
-         * Like {@link #restore(Path)}, but revisions rise with this date, so that they are above those of earlier
-         * restores. Take the present time once, and give it to every member. Members with different dates form no
+         * Like {@link #restore(Path)}, but revisions rise with this date instead of the clock.
+         * Take the present time once, and give it to every member. Members with different dates form no
          * cluster.
          *
          * @throws EmbeddedEtcdException if that fails

@@ -7,10 +7,11 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.restore.RevisionBump;
+import dev.cairn.storage.directory.RaisedSnapshot;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.DatabaseFile;
-import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -98,16 +99,16 @@ final class NodeSettings {
                     token,
                     String.join(",", EtcdUrl.texts(config.initialAdvertisePeerUrls())),
                     new SystemNames());
-            // Several members restore at different times, and must arrive at one revision.
-            long bump = date.isPresent() || cluster.members().size() == 1
-                    ? RevisionBump.byDate(content, date.orElseGet(Instant::now))
-                    : RevisionBump.MARGIN;
+            RaisedSnapshot raised = date.isPresent() || cluster.members().size() == 1
+                    ? new RaisedSnapshot(
+                            _ -> content, newest -> RevisionBump.ofUndated(newest, date.orElseGet(Instant::now)))
+                    : RaisedSnapshot.provisional(_ -> content);
             RestoredDirectory directory = RestoredDirectory.at(config.dataDir(), walDirectory);
             if (date.isPresent()) {
                 // A date raises different snapshots to one revision, which would hide the mistake.
                 directory.bindClusterIdToData();
             }
-            directory.write(content, cluster, bump, WorkProgress.UNSEEN);
+            directory.write(raised, cluster, 0, WorkProgress.UNSEEN);
         } catch (IOException | ConfigException | StartException e) {
             throw new EmbeddedEtcdException("cannot restore " + snapshot + ": " + GoErrors.text(e), e);
         }

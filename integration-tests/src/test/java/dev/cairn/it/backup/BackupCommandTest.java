@@ -8,7 +8,7 @@ import dev.cairn.files.Directories;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.WalReader;
 import java.io.IOException;

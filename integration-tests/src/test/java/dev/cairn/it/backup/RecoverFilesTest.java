@@ -126,8 +126,8 @@ class RecoverFilesTest {
             }
         };
         try (StoppedMember member = StoppedMember.open(data, Optional.of(wal), LIMIT)) {
-            new QuorumRecovery(member, DirectoryInspection.of(data, member, false, crash), crash)
-                    .run("default", List.of(original.peerUrl()), 1_000_000_000);
+            var recovery = new QuorumRecovery(member, DirectoryInspection.of(data, member, false, crash), crash);
+            recovery.run(recovery.endOfLog(), "default", List.of(original.peerUrl()), 1_000_000_000);
             return true;
         } catch (CancellationException e) {
             return false;

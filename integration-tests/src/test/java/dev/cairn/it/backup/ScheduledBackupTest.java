@@ -11,7 +11,7 @@ import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.member.restore.RevisionBump;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.cairn.backup.archive.Target;
+import dev.cairn.failpoint.FailPoint;
 import dev.cairn.it.backup.Backups;
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.PeerTlsMode;
@@ -17,7 +18,7 @@ import dev.cairn.it.process.Command;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.RepairFormat;
-import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.member.restore.RevisionBump;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -164,7 +165,6 @@ class MemberSeedTest {
                 ServerProcess first = prepare("m0")) {
             Path data = first.dataDirectory();
             Path wal = directory.resolve("wal");
-            Path stagedWal = directory.resolve("wal.seeding");
             Map<String, String> variables = configure(
                     first,
                     "m0",
@@ -173,23 +173,23 @@ class MemberSeedTest {
 
             peer.answers.add(Presence.Kind.EMPTY);
             Command killed = start(variables, snapshot);
-            await().atMost(LIMIT).until(() -> Files.exists(stagedWal));
+            await().atMost(LIMIT).until(() -> Files.exists(data.resolve("member/recover.tmp/member")));
             killed.kill();
             killed.await(LIMIT);
-            assertThat(data.resolve("member").toFile().list()).containsExactly("lock");
+            assertThat(data.resolve("member").toFile().list()).containsOnly("lock", "recover.tmp");
 
             peer.answers.addAll(List.of(Presence.Kind.EMPTY, Presence.Kind.RUNS));
             assertThat(seed(variables, snapshot).success()).contains("a peer runs a cluster");
             assertThat(data.toFile().list()).containsExactly("member");
             assertThat(data.resolve("member").toFile().list()).containsExactly("lock");
-            assertThat(stagedWal).doesNotExist();
+            assertThat(wal).isEmptyDirectory();
 
             long dated = RevisionBump.ofDate(Instant.now());
             peer.answers.addAll(List.of(Presence.Kind.EMPTY, Presence.Kind.EMPTY));
-            assertThat(seed(variables, snapshot).success()).startsWith("Restored");
-
-            // A kill between the two renames leaves this.
-            Files.move(wal, stagedWal);
+            Map<String, String> crashing = new HashMap<>(variables);
+            crashing.put("GOFAIL_FAILPOINTS", FailPoint.RECOVER_BEFORE_EXCHANGE.etcdName() + "=2*sleep(0)->panic");
+            assertThat(seed(crashing, snapshot).exit()).isEqualTo(2);
+            assertThat(first.tryStart(LIMIT)).as("a start on half of the files").isNotNull();
             assertThat(seed(variables, snapshot).success()).contains("has data");
             first.start();
             try (StubClient client = StubClient.retrying(first)) {

@@ -12,7 +12,7 @@ import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.FailPointControl;
 import dev.cairn.it.process.ServerProcess;
-import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.member.restore.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.parallel.MostlyWaits;
+import dev.cairn.member.restore.RevisionBump;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,6 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Goal: after a restore without further flags, no revision that a client has seen stands for other data. */
 @Timeout(300)
 class RestoredRevisionTest {
+    private static final long BEGUN_REVISION = RevisionBump.ofDate(Instant.now());
+
     @TempDir
     Path directory;
 
@@ -48,6 +53,26 @@ class RestoredRevisionTest {
             assertThat(cluster.ctl(0, "get", "key").success()).contains("saved");
             assertThat(cluster.ctl(0, "watch", "key", "--rev=" + (seen + 1)).err())
                     .contains("required revision has been compacted");
+        }
+    }
+
+    /** The last member of the second cluster runs etcd, which must get the raised store in place of the entry. */
+    @Test
+    @MostlyWaits
+    void shouldUseNoRevisionOfAnEarlierRestoreOfTheSameSnapshot() {
+        saveAndWriteOn();
+        long used;
+        try (ProcessCluster first = ProcessCluster.restore(
+                directory.resolve("first"), List.of(), snapshot(), Etcdutl::ours, ours(), ours())) {
+            used = first.client(0).put("key", "first life");
+            assertThat(used).isGreaterThan(BEGUN_REVISION);
+        }
+        try (ProcessCluster second = ProcessCluster.restored(
+                directory.resolve("second"), List.of(), snapshot(), Etcdutl::ours, ours(), ours(), real())) {
+            second.start(0, 1);
+            second.start(2);
+            assertThat(second.client(2).put("key", "second life")).isGreaterThan(used);
+            second.awaitEqualStores();
         }
     }
 

@@ -92,6 +92,16 @@ public final class ProcessCluster implements AutoCloseable {
             Path snapshot,
             Function<String[], Command.Result> tool,
             Path... servers) {
+        return restored(directory, flags, snapshot, tool, servers).startAll();
+    }
+
+    /** As {@link #restore}, but starts no member. */
+    public static ProcessCluster restored(
+            Path directory,
+            List<String> flags,
+            Path snapshot,
+            Function<String[], Command.Result> tool,
+            Path... servers) {
         ProcessCluster cluster = unstarted(directory, flags, servers);
         for (int i = 0; i < servers.length; i++) {
             ServerProcess member = cluster.member(i);
@@ -106,7 +116,7 @@ public final class ProcessCluster implements AutoCloseable {
             };
             tool.apply(arguments).success();
         }
-        return cluster.startAll();
+        return cluster;
     }
 
     private ProcessCluster startAll() {

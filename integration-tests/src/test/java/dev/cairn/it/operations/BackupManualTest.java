@@ -56,8 +56,7 @@ class BackupManualTest {
             machine.install(authority, members, endpoints);
             machine.export("BACKUPS", backups.toString());
             machine.export("CAIRN_PROFILE", "small");
-            machine.run("printf '%s\\n' ETCD_BACKUP_DIR=$BACKUPS ETCD_BACKUP_ARCHIVE=true >>settings")
-                    .success();
+            machine.run("printf '%s\\n' ETCD_BACKUP_DIR=$BACKUPS >>settings").success();
         }
         Parallel.forEach(
                 machines, machine -> machine.run("systemctl start etcd").success());
@@ -99,10 +98,14 @@ class BackupManualTest {
             Parallel.forEach(machines, machine -> machine.run(preamble + block).success());
         }
         String firstRevision = exported.replaceAll("(?s).*begins at revision (\\d+).*", "$1");
-        assertThat(first.run(preamble + restore.get(3)).success()).contains(firstRevision);
+        first.run(preamble + restore.get(3)).success();
+        String revision =
+                first.run("etcdctl get key -w fields | grep '\"Revision'").success();
+        assertThat(Long.parseLong(revision.replaceAll("\\D", ""))).isGreaterThan(Long.parseLong(firstRevision));
         assertThat(first.run("etcdctl get key --print-value-only").success()).isEqualTo("precious\n");
-        assertThat(first.run(runbooks.commands("forked-backups")).success()).contains("chosen", "abandoned");
+        awaitBackedUp("restored");
         assertThat(step(0, first).success()).contains("sound");
+        assertThat(first.run(runbooks.commands("forked-backups")).success()).contains("chosen", "abandoned");
 
         // The same time now precedes the chosen cluster.
         Files.delete(first.directory.resolve("point.db"));

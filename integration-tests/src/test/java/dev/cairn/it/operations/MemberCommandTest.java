@@ -134,8 +134,9 @@ class MemberCommandTest {
 
             assertThat(member(restore + " --seen-revision=0").success())
                     .startsWith("The old WAL is in")
-                    .contains("at revision 1000000002.");
-            assertThat(member(restore + " --seen-revision=3.5e+12").success()).contains("at revision 3501000000000.");
+                    .contains("at revision 1000000002 or above.");
+            assertThat(member(restore + " --seen-revision=3.5e+12").success())
+                    .contains("at revision 3501000000000 or above.");
             assertRefused(restore + " --seen-revision=5", "has revision 3501000000000");
             assertThat(data.toFile().list()).containsExactlyInAnyOrder("member", "old-1", "old-2");
             assertThat(Etcdutl.ours("recover", data + "/old-1", "--wal-dir=" + wal + ".old-1")

@@ -169,7 +169,7 @@ class ProductionGuideTest {
         TutorialPage.Output restored = page.output();
         Parallel.forEach(members, member -> restored.check(member.shell(restore)));
         onEachMember(page.commands("systemctl start"));
-        step(first(), "backup choose");
+        step(first(), "rm /mnt/backups/point.db");
         assertServes();
         first().shell("etcdutl backup verify /mnt/backups/etcd --max-age 10m");
     }

@@ -13,6 +13,7 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.BackendException;
+import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.Retired;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
@@ -21,6 +22,7 @@ import dev.cairn.mvcc.format.ChecksummedBackend;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.KeyTable;
 import dev.cairn.mvcc.format.Layout;
+import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.format.RevisionWriter;
 import dev.cairn.mvcc.format.Version;
 import dev.cairn.mvcc.index.BufferedIndex;
@@ -637,7 +639,8 @@ public final class StoreFlusher implements Flusher {
         }
         unfinished = false;
         durableRevision = Math.max(
-                durableRevision, Math.max(unfinishedRevision, frozen.changes().lastMain()));
+                Math.max(durableRevision, unfinishedRevision),
+                Math.max(frozen.changes().lastMain(), frozen.raisedRevision()));
         state.refreshTotals();
         state.overlay().drop();
         OverlayGeneration.Applied applied = frozen.applied();
@@ -656,6 +659,9 @@ public final class StoreFlusher implements Flusher {
 
     private void write(OverlayGeneration frozen, WriteTxn txn) {
         writeVersions(frozen, txn);
+        if (frozen.raisedRevision() != 0) {
+            writeMark(new Revision(frozen.raisedRevision(), 0), txn);
+        }
         SmallTables.write(frozen, txn);
         OverlayGeneration.Applied applied = frozen.applied();
         if (applied != null) {
@@ -682,6 +688,29 @@ public final class StoreFlusher implements Flusher {
             }
             countRow(++rows);
         }
+    }
+
+    /**
+     * Writes etcd's mark of a revision without changes, by which tools find the newest revision of a snapshot. For etcd
+     * the marks are versions of one key, so it supersedes the restore's mark before it.
+     */
+    private void writeMark(Revision revision, WriteTxn txn) {
+        Revision previous = null;
+        Revision id = revision;
+        int step = 0;
+        try (Cursor last = txn.cursor(Layout.REV)) {
+            if (last.last() && RevisionRecord.keyValueBytes(last.value()) == 0) {
+                previous = Layout.revisionAt(last.key(), 0);
+                id = RevisionRecord.idOf(previous, last.value());
+                step = Layout.stepOf(last.value());
+            }
+        }
+        KeyState mark = new KeyState(id, revision, Layout.nextStep(step), false, 0, 0, 0, 0, 0);
+        Version version = new Version(ByteString.EMPTY, mark, ByteString.EMPTY, previous, false, null);
+        RevisionWriter.Batch batch = revisions.begin(txn);
+        batch.append(version);
+        batch.finish();
+        writeMilestone(version, txn);
     }
 
     private void countRow(int row) {

@@ -33,6 +33,7 @@ public final class OverlayGeneration {
     private volatile long dataBytes;
     private volatile boolean hasPairs;
     private @Nullable Applied applied;
+    private volatile long raisedRevision;
 
     /**
      * The state of the log after the last entry in this generation.
@@ -122,6 +123,16 @@ public final class OverlayGeneration {
         dataBytes = grownData;
         long grown = bytes + data + overhead;
         bytes = grown;
+    }
+
+    /** Notes a revision without changes. No version may follow it in this generation. */
+    public void raiseTo(long revision) {
+        raisedRevision = revision;
+    }
+
+    /** 0 if the revision was not raised. Any thread. */
+    public long raisedRevision() {
+        return raisedRevision;
     }
 
     void applied(Applied state) {

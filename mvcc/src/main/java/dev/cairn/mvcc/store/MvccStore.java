@@ -517,14 +517,30 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
     @Override
     public void scheduleCompaction(long revision, @Nullable Runnable whenRemoved) throws KvException {
         beginWrite();
-        long started = System.nanoTime();
-        long compacted = state.compacted();
-        if (revision <= compacted) {
+        if (revision <= state.compacted()) {
             throw new KvException(KvException.Reason.COMPACTED);
         }
         if (revision > state.current()) {
             throw new KvException(KvException.Reason.FUTURE_REVISION);
         }
+        requestCompaction(revision, whenRemoved);
+    }
+
+    @Override
+    public void raiseRevision(long revision) {
+        beginWrite();
+        if (revision <= state.current()) {
+            throw new IllegalArgumentException("cannot raise revision " + state.current() + " to " + revision);
+        }
+        state.overlay().active().raiseTo(revision);
+        state.publish(revision, state.keys());
+        requestCompaction(revision, null);
+        listener.onRestore();
+    }
+
+    private void requestCompaction(long revision, @Nullable Runnable whenRemoved) {
+        long started = System.nanoTime();
+        long compacted = state.compacted();
         accounting.quotas().beforeCompaction(revision);
         tables.put(Table.META, Layout.META_SCHEDULED_COMPACTION, Layout.compaction(revision));
         compactor.request(revision, compacted, whenRemoved);
@@ -548,6 +564,9 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
         settings.applied(currentRevision(), index);
         journal.applied(currentRevision(), index);
         state.overlay().endEntry(new OverlayGeneration.Applied(index, term, state.keys(), state.hash(), lineage));
+        if (state.overlay().view().active().raisedRevision() != 0) {
+            flusher.flush();
+        }
     }
 
     @Override

@@ -139,6 +139,12 @@ public interface StoreWrites extends SharedStore, Tables {
      */
     void scheduleCompaction(long revision, @Nullable Runnable whenRemoved) throws KvException;
 
+    /**
+     * Goes on at a higher revision, which is marked as compacted, as in a snapshot that was restored to it. It must be
+     * the entry's only write. {@link #applied} then waits for a flush.
+     */
+    void raiseRevision(long revision);
+
     /** Records the cluster configuration after the current entry, in etcd's JSON form. */
     void confState(ByteString json);
 

@@ -229,22 +229,51 @@ class StoreLoaderTest {
      */
     @Test
     void shouldAcceptABumpedRevision() throws Exception {
-        MemoryBackend.Disk disk = new MemoryBackend.Disk();
-        try (StoreLoader loader = StoreLoader.open(StoreOptions.of(disk))) {
-            loader.revision(revision(2, 0, false), keyValue("a", 2, 2, 1));
-            loader.revision(revision(1_000_000, 0, false), new byte[0]);
-            loader.pair(Table.META, "scheduledCompactRev".getBytes(UTF_8), revision(1_000_000, 0, false));
-            loader.pair(Table.META, "consistent_index".getBytes(UTF_8), Layout.longBytes(5));
-            loader.pair(Table.META, "term".getBytes(UTF_8), Layout.longBytes(1));
-            loader.finish();
-        }
-        try (MvccStore store = MvccStore.open(StoreOptions.of(disk).withCompaction(50, 0))) {
+        try (MvccStore store =
+                MvccStore.open(StoreOptions.of(bumpedTo(1_000_000)).withCompaction(50, 0))) {
             assertThat(store.currentRevision()).isEqualTo(1_000_000);
             assertThat(store.keys()).isEqualTo(1);
             assertThat(store.hashKv(0).compactRevision()).isEqualTo(1_000_000);
             assertThat(history(store)).isEmpty();
             assertThat(range(store, 0)).hasSize(1);
         }
+    }
+
+    /** Goal: a store whose revision is raised while it runs is the same as one that was restored to that revision. */
+    @Test
+    void shouldRaiseARevisionAsARestoreDoes() throws Exception {
+        MemoryBackend.Disk raised = bumpedTo(1_000);
+        try (MvccStore store = MvccStore.open(StoreOptions.of(raised))) {
+            store.raiseRevision(9_000_000_000_000L);
+            store.applied(5, 1);
+            store.flusher().abandon();
+        }
+        List<List<Object>> results = new ArrayList<>();
+        for (MemoryBackend.Disk disk : List.of(raised, bumpedTo(9_000_000_000_000L))) {
+            List<Object> result = new ArrayList<>();
+            try (MvccStore store = MvccStore.open(StoreOptions.of(disk))) {
+                result.add(store.put(PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("a"))
+                        .build()));
+                store.applied(6, 1);
+                result.addAll(List.of(store.stateHash(), store.hashKv(0), store.hash(() -> {}), history(store)));
+            }
+            results.add(result);
+        }
+        assertThat(results.getFirst()).isEqualTo(results.getLast());
+    }
+
+    private static MemoryBackend.Disk bumpedTo(long first) throws Exception {
+        MemoryBackend.Disk disk = new MemoryBackend.Disk();
+        try (StoreLoader loader = StoreLoader.open(StoreOptions.of(disk))) {
+            loader.revision(revision(2, 0, false), keyValue("a", 2, 2, 1));
+            loader.revision(revision(first, 0, false), new byte[0]);
+            loader.pair(Table.META, "scheduledCompactRev".getBytes(UTF_8), revision(first, 0, false));
+            loader.pair(Table.META, "consistent_index".getBytes(UTF_8), Layout.longBytes(5));
+            loader.pair(Table.META, "term".getBytes(UTF_8), Layout.longBytes(1));
+            loader.finish();
+        }
+        return disk;
     }
 
     @Test

@@ -98,6 +98,7 @@ public final class CommandLine {
                 "path",
                 file));
         forbidBootstrapIfAsked(fromFile);
+        fromFile.put(Options.CONFIG_FILE, file);
         return build(fromFile, Validation.Source.FILE);
     }
 

@@ -39,7 +39,6 @@ final class IgnoredSettings {
             Options.AUDIT_LOG,
             Options.AUDIT_SYNC,
             Options.BACKUP_DIR,
-            Options.BACKUP_ARCHIVE,
             Options.BACKUP_URL,
             Options.BACKUP_KEY_FILE,
             Options.DATA_DIR);

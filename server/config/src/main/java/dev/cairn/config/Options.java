@@ -530,7 +530,7 @@ final class Options {
     static final Option<Duration> BACKUP_INTERVAL =
             duration("backup-interval", "6h0m0s", Section.BACKUPS, "Interval between full backups (minimum 1s).");
     static final Option<Long> BACKUP_RETENTION =
-            unsigned("backup-retention", "7", Section.BACKUPS, "Number of full backups to retain (0 is unlimited).");
+            unsigned("backup-retention", "16", Section.BACKUPS, "Number of full backups to retain (0 is unlimited).");
     static final Option<Long> BACKUP_RATE_LIMIT = unsigned(
             "backup-rate-limit",
             "33554432",
@@ -538,9 +538,9 @@ final class Options {
             "Maximum number of bytes per second that a full backup reads or writes (0 is unlimited).");
     static final Option<Boolean> BACKUP_ARCHIVE = bool(
             "backup-archive",
-            "false",
+            "true",
             Section.BACKUPS,
-            "Archive all revisions between full backups, for point-in-time recovery.");
+            "With --backup-dir, archive all revisions between full backups, for point-in-time recovery.");
     static final Option<String> BACKUP_URL = string(
             "backup-url",
             "",

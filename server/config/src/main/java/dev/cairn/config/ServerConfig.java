@@ -191,7 +191,7 @@ public final class ServerConfig {
      * which gets a revision when it is committed.
      */
     public Duration smallBatchInterval() {
-        return values.get(Options.BACKUP_ARCHIVE)
+        return backups().filter(BackupSettings::archive).isPresent()
                 ? backendBatchInterval()
                 : positiveOr(values.get(Options.BACKEND_BATCH_INTERVAL), SMALL_BATCH_INTERVAL_DEFAULT);
     }
@@ -371,6 +371,15 @@ public final class ServerConfig {
     /** Whether the keys of etcd's v2 store may be left out: of its data directory, its entries and its snapshots. */
     public boolean skipsV2Check() {
         return values.get(Options.V2_DEPRECATION).equals(Options.SKIP_V2_CHECK);
+    }
+
+    /** What the configuration file says now; empty if the member has none, or if a start would refuse it. */
+    public Optional<ServerConfig> reread() {
+        String file = values.get(Options.CONFIG_FILE);
+        return !file.isEmpty()
+                        && CommandLine.read(List.of("--config-file", file), Map.of()) instanceof Outcome.Start start
+                ? Optional.of(start.config())
+                : Optional.empty();
     }
 
     /** Whether all other members are to be removed. */

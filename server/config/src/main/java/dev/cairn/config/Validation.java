@@ -372,7 +372,7 @@ final class Validation {
 
     private static void backups(Values values, List<ConfigNotice> notices) throws ConfigException {
         if (values.get(Options.BACKUP_DIR).isEmpty()) {
-            if (values.get(Options.BACKUP_ARCHIVE)) {
+            if (values.isGiven(Options.BACKUP_ARCHIVE) && values.get(Options.BACKUP_ARCHIVE)) {
                 throw new ConfigException("--backup-archive requires --backup-dir");
             }
             for (Option<?> option :

@@ -289,8 +289,7 @@ class CommandLineTest {
         assertThat(config().smallBatchInterval()).hasMillis(500);
         assertThat(config("--backend-batch-interval=100ms").smallBatchInterval())
                 .hasMillis(100);
-        assertThat(config("--backup-dir=backups", "--backup-archive").smallBatchInterval())
-                .hasMillis(100);
+        assertThat(config("--backup-dir=backups").smallBatchInterval()).hasMillis(100);
     }
 
     @Test
@@ -344,15 +343,15 @@ class CommandLineTest {
     void shouldScheduleBackupsOnlyWithADirectory() {
         assertThat(config().backups()).isEmpty();
         assertThat(config("--backup-dir=/b").backups())
-                .contains(new BackupSettings(Path.of("/b"), Duration.ofHours(6), 7, 32 << 20, false, null));
+                .contains(new BackupSettings(Path.of("/b"), Duration.ofHours(6), 16, 32 << 20, true, null));
         assertThat(config(
                                 "--backup-dir=/b",
                                 "--backup-interval=1s",
                                 "--backup-retention=0",
                                 "--backup-rate-limit=0",
-                                "--backup-archive")
+                                "--backup-archive=false")
                         .backups())
-                .contains(new BackupSettings(Path.of("/b"), Duration.ofSeconds(1), 0, 0, true, null));
+                .contains(new BackupSettings(Path.of("/b"), Duration.ofSeconds(1), 0, 0, false, null));
         assertThat(field(last(exit(Map.of(), "--backup-archive")), "error"))
                 .isEqualTo("--backup-archive requires --backup-dir");
         assertThat(field(last(exit(Map.of(), "--backup-dir=/b", "--backup-interval=999ms")), "error"))

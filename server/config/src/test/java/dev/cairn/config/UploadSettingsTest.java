@@ -39,7 +39,7 @@ class UploadSettingsTest {
         "--backup-url=s3://b, --backup-url requires --backup-dir",
         "--backup-dir=/b --backup-key-file=/k, --backup-key-file requires --backup-url",
         "--backup-dir=/b --backup-upload-retention=3, --backup-upload-retention requires --backup-url",
-        "--backup-dir=/b --backup-url=s3://b --backup-upload-interval=5s, requires --backup-archive",
+        "--backup-dir=/b --backup-url=s3://b --backup-archive=false --backup-upload-interval=5s, requires --backup-archive",
         "--backup-dir=/b --backup-url=s3://b --backup-archive --backup-upload-interval=1ms, at least 1s",
         "--backup-dir=/b --backup-url=s3://b --backup-upload-retention=-2, at least -1",
         "--backup-dir=/b --backup-url=gs://b, --backup-url: invalid URL of a bucket: expected s3://BUCKET/PREFIX"

@@ -1,6 +1,6 @@
 package dev.cairn.etcdutl;
 
-import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.member.restore.RevisionBump;
 import java.time.Instant;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

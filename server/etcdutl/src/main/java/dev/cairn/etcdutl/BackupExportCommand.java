@@ -8,9 +8,12 @@ import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.files.RegularFiles;
 import dev.cairn.json.JsonWriter;
+import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.DatabaseWriter;
-import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.SnapshotRestore;
 import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
@@ -82,7 +85,9 @@ final class BackupExportCommand implements Callable<Integer> {
         PointSource source;
         try (ProgressLine progress = new ProgressLine(err)) {
             source = new PointSource(
-                    backups, target, point.branch(), false, revision -> first, (origin, at) -> null, progress);
+                            backups, target, point.branch(), false, revision -> first, (origin, at) -> null, progress)
+                    .countingLosses(point.users());
+            firstRevision.ifPresent(_ -> source.fixRevision());
             write(source, scratch, part, progress);
             Files.move(part, file);
             Directories.sync(directory);
@@ -102,8 +107,12 @@ final class BackupExportCommand implements Callable<Integer> {
         long bytes;
         try (source) {
             TableSource content = source.open(scratch);
-            // Each restore of the file puts in its own members.
-            SnapshotRestore raising = new SnapshotRestore(List.of(), 0, 0, source.revisionBump(0));
+            // A restore puts in its own members, and takes these unless it is given a list.
+            List<Member> members = new Cluster(
+                            new MemberIdentity(0, 0), source.plan().tables())
+                    .view()
+                    .voters();
+            SnapshotRestore raising = new SnapshotRestore(members, 0, 0, source.revisionBump(0));
             bytes = DatabaseWriter.write(raising.restored(content), part, progress);
         }
         Files.write(part, DatabaseFile.sha256(part, bytes, progress), StandardOpenOption.APPEND);
@@ -122,7 +131,7 @@ final class BackupExportCommand implements Callable<Integer> {
                     .field("branch", BackupDirectory.hex(source.found().branch().id()))
                     .field("fullBackup", source.found().fullBackup())
                     .name("notes")
-                    .strings(source.found().notes())
+                    .strings(source.notes())
                     .name("problems")
                     .strings(plan.obstacles())
                     .endObject());

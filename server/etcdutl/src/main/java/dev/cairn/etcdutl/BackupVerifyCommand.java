@@ -9,11 +9,11 @@ import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.gotext.GoDuration;
 import dev.cairn.json.JsonWriter;
+import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.storage.check.DatabaseCheck;
 import dev.cairn.storage.check.Findings;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
-import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -73,6 +73,9 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     revision -> revision + RevisionBump.MARGIN,
                     (origin, first) -> null,
                     progress);
+            if (point.users() != null) {
+                throw new CommandException("--users is for restores, not for verify", CommandException.BAD_ARGUMENTS);
+            }
             RestoredDirectory directory = RestoredDirectory.at(scratch, Optional.empty());
             RestoredCluster cluster = RestoredCluster.of(
                     "default", InitialCluster.DEFAULT, "verify", InitialCluster.DEFAULT_PEER_URL, new SystemNames());

@@ -13,6 +13,7 @@ import dev.cairn.etcdutl.member.MemberSettings;
 import dev.cairn.etcdutl.member.MemberTrim;
 import dev.cairn.etcdutl.member.MembershipSteps;
 import dev.cairn.proto.cairnpb.Diagnosis;
+import dev.cairn.storage.directory.RestoreNote;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -150,7 +152,11 @@ final class MemberCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     void restore(@Mixin MemberRestore restore, @Mixin MemberSettings settings) throws Exception {
-        restore.run(settings, Main.of(spec).timeout(), out(), err());
+        Optional<OwnBackups> backups = settings.backups().map(OwnBackups::new);
+        Optional<RestoreNote> exported = restore.run(settings, Main.of(spec).timeout(), out(), err());
+        if (backups.isPresent() && exported.isPresent()) {
+            OwnBackups.abandon(backups.get()::openAll, exported.get().branch(), out(), err());
+        }
     }
 
     @Override

@@ -52,7 +52,8 @@ final class MemberSeedCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         ServerConfig config = serverConfig();
         EmptyDirectory directory = new EmptyDirectory(config);
-        directory.finishInterrupted();
+        Duration lockLimit = Main.of(spec).timeout();
+        directory.finishInterrupted(lockLimit);
         if (directory.hasData()) {
             out().println("Nothing to restore: " + config.dataDir() + " has data.");
             return 0;
@@ -63,7 +64,6 @@ final class MemberSeedCommand implements Callable<Integer> {
             return 0;
         }
         Duration limit = patience.limit();
-        Duration lockLimit = Main.of(spec).timeout();
         try (ListedPeers peers = new ListedPeers(config)) {
             BackupPlace place = new BackupPlace(source, keyFile.orElse(null));
             Seeding.Destination destination = (content, cluster, progress) ->

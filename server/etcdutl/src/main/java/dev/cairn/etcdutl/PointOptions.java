@@ -6,6 +6,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that select a point in time to restore. */
@@ -34,6 +35,30 @@ final class PointOptions {
             description = "The cluster to restore, where several have written backups. 'backup list' shows them.")
     private Optional<String> branch = Optional.empty();
 
+    /** Whose users and roles a restored cluster gets. */
+    enum Users {
+        THEN,
+        NOW
+    }
+
+    @Option(
+            names = "--users",
+            paramLabel = "then|now",
+            description =
+                    "Restores the users and roles of the point, or keeps the newest. Needed if access was taken away.")
+    private Optional<String> users = Optional.empty();
+
+    /** Null if the operator has not chosen. */
+    @Nullable
+    Users users() throws CommandException {
+        return switch (users.orElse(null)) {
+            case null -> null;
+            case "then" -> Users.THEN;
+            case "now" -> Users.NOW;
+            default -> throw new CommandException("--users must be 'then' or 'now'", CommandException.BAD_ARGUMENTS);
+        };
+    }
+
     OptionalLong branch() throws CommandException {
         return branch.isEmpty() ? OptionalLong.empty() : OptionalLong.of(branchId(branch.get()));
     }
@@ -47,16 +72,7 @@ final class PointOptions {
 
     /** Whether a point in time was requested. */
     boolean given() {
-        return revision.isPresent() || time.isPresent() || branch.isPresent();
-    }
-
-    /** The requested point as a text that is the same on every member. */
-    String text() throws CommandException {
-        Target target = target();
-        if (target instanceof Target.AtRevision at) {
-            return Long.toString(at.revision());
-        }
-        return target instanceof Target.AtTime at ? at.time().toString() : LATEST;
+        return revision.isPresent() || time.isPresent() || branch.isPresent() || users.isPresent();
     }
 
     /** The requested point; the newest state if there is none. */

@@ -5,11 +5,15 @@ import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.backup.destination.Branch;
 import dev.cairn.backup.destination.BranchChoice;
+import dev.cairn.member.restore.PendingRaise;
+import dev.cairn.member.restore.RevisionBump;
+import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.Tables;
 import dev.cairn.storage.directory.BackupLink;
+import dev.cairn.storage.directory.RestoreNote;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.CompactedHistory;
 import dev.cairn.storage.snapshot.DatabaseFile;
-import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
@@ -21,6 +25,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.BiFunction;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A point in time as the source of a restore. Used once, by one thread. */
@@ -42,6 +47,11 @@ final class PointSource implements RestoredDirectory.Source {
     private @Nullable DatabaseFile base;
     private List<String> damage = List.of();
     private long bump;
+    private boolean countsLosses;
+    private PointOptions.@Nullable Users users;
+    private RestoreLosses losses = RestoreLosses.NONE;
+    private boolean provisional;
+    private boolean fixesRevision;
     private BranchCheck branchCheck = (branch, scratch) -> {};
 
     /**
@@ -73,6 +83,27 @@ final class PointSource implements RestoredDirectory.Source {
                 known.highestRevision(), known.newest().equals(Instant.MIN) ? now : known.newest(), now);
     }
 
+    /**
+     * Compares the point with the newest state, as each restore for clients must. Call before {@link #open}.
+     *
+     * @param choice null if the operator has made none
+     */
+    PointSource countingLosses(PointOptions.@Nullable Users choice) {
+        countsLosses = true;
+        users = choice;
+        return this;
+    }
+
+    /** Notes in the content that the operator has chosen the first revision. */
+    void fixRevision() {
+        fixesRevision = true;
+    }
+
+    /** Lets the first leader raise the revision again. */
+    void makeProvisional() {
+        provisional = true;
+    }
+
     /** Call before {@link #open}. */
     void checkBranchWith(BranchCheck check) {
         branchCheck = check;
@@ -85,16 +116,24 @@ final class PointSource implements RestoredDirectory.Source {
         branchCheck.check(result.branch(), scratch);
         PointInTime found = plan();
         damage = found.damage().stream().map(selection::describe).toList();
+        if (countsLosses) {
+            losses = RestoreLosses.of(selection, result, target, skipHashCheck, progress);
+        }
+        Tables tables = losses.tables(found, users);
+        tables.put(
+                Table.META,
+                RestoreNote.KEY,
+                new RestoreNote(losses.leaseWait(), result.branch().id(), fixesRevision).encode());
         // The search has compared the checksum.
         DatabaseFile full = DatabaseFile.open(found.full().file(), true, progress);
         base = full;
         if (startRevision() == found.revision()) {
-            return found.from(full);
+            return found.from(full, tables);
         }
         if (startRevision() < found.revision()) {
             throw new IOException("cannot raise revision " + found.revision() + " to " + startRevision());
         }
-        CompactedHistory compacted = new CompactedHistory(found.from(full));
+        CompactedHistory compacted = new CompactedHistory(found.from(full, tables));
         bump = startRevision() - compacted.newest();
         return compacted;
     }
@@ -109,6 +148,9 @@ final class PointSource implements RestoredDirectory.Source {
         BackupLink made = link.apply(found().origin(), startRevision());
         if (made != null) {
             made.store(log);
+        }
+        if (provisional) {
+            PendingRaise.of(startRevision()).store(log);
         }
     }
 
@@ -125,10 +167,16 @@ final class PointSource implements RestoredDirectory.Source {
         return start.applyAsLong(plan().revision());
     }
 
+    /** Sentences that tell how the result differs from the target, and what it loses. */
+    List<String> notes() {
+        return Stream.concat(found().notes().stream(), losses.notes(plan(), users).stream())
+                .toList();
+    }
+
     /** Tells the operator how the result differs from the target, and what keeps it from working. */
     void printWarnings(PrintWriter err) {
         damage.forEach(text -> err.println("Fell back to an older full backup: " + text));
-        found().notes().forEach(err::println);
+        notes().forEach(err::println);
         if (bump == 0 && plan().revision() > plan().full().revision()) {
             err.println("Compactions since the full backup are not repeated, so the store may be larger than it was.");
         }

@@ -2,25 +2,37 @@ package dev.cairn.etcdutl;
 
 import static dev.cairn.etcdutl.RecoveryReport.quote;
 
+import dev.cairn.backup.archive.Target;
+import dev.cairn.backup.destination.BackupSource;
+import dev.cairn.backup.schedule.Timelines;
+import dev.cairn.config.BackupSettings;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
+import dev.cairn.etcdutl.member.MemberSettings;
 import dev.cairn.etcdutl.print.ProgressLine;
+import dev.cairn.files.Directories;
+import dev.cairn.member.api.StartException;
+import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.quorum.DirectoryInspection;
 import dev.cairn.storage.quorum.FileExchange;
 import dev.cairn.storage.quorum.QuorumRecovery;
 import dev.cairn.storage.quorum.RecoveryPlan;
 import dev.cairn.storage.quorum.Survivor;
-import dev.cairn.storage.snapshot.RevisionBump;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -31,7 +43,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "recover",
         description = {
-            "Makes a new cluster of one member from the newest data directory of a cluster that has lost its quorum.",
+            "Makes a new cluster of one member from the newest data directory of a cluster that has lost its quorum,",
+            "or from its backups if they are newer.",
             "Stop all members first. Without --yes, shows the plan and changes nothing. For directories on different",
             "machines, run it on each and compare bootstraps and positions."
         },
@@ -65,6 +78,19 @@ final class RecoverCommand implements Callable<Integer> {
                     + " (default: up to the revision of the date).")
     private Optional<Long> bumpRevision = Optional.empty();
 
+    @Option(
+            names = "--backups",
+            paramLabel = "DIR|URL",
+            description =
+                    "The cluster's backups (default: ETCD_BACKUP_DIR and ETCD_BACKUP_URL, or ETCD_CONFIG_FILE's).")
+    private Optional<String> backups = Optional.empty();
+
+    @Option(names = "--backup-key-file", description = "With --backups: path to the keys of encrypted backups.")
+    private Optional<Path> keyFile = Optional.empty();
+
+    @Option(names = "--without-backups", description = "Use only the data directories, although backups may be newer.")
+    private boolean withoutBackups;
+
     @Override
     public Integer call() throws Exception {
         checkArguments();
@@ -88,6 +114,9 @@ final class RecoverCommand implements Callable<Integer> {
     private void checkArguments() throws CommandException, IOException {
         if (bumpRevision.orElse(1L) <= 0) {
             throw badArguments("--bump-revision must be positive");
+        }
+        if (backups.isPresent() ? withoutBackups : keyFile.isPresent()) {
+            throw badArguments("--backup-key-file needs --backups, which excludes --without-backups");
         }
         if (dataDirs.size() > 1 && (walDir.isPresent() || withoutLog)) {
             throw badArguments("--wal-dir and --without-log describe one member; give one data directory at a time");
@@ -137,24 +166,112 @@ final class RecoverCommand implements Callable<Integer> {
         RecoveryPlan plan = RecoveryPlan.of(survivors);
         Member initialMember = initialMember(plan.chosen());
         long bump = bumpRevision.isPresent() ? bumpRevision.get() : bumpByDate(plan.chosen());
-        report.plan(plan, initialMember, bump);
+        StoppedMember member = locked.get(survivors.indexOf(plan.chosen()));
+        DirectoryIds ids = DirectoryIdFile.storedIds(member.wal());
+        Map<Long, Long> terms = ids == null ? Map.of() : Timelines.storedTerms(member.wal(), ids.directory());
+        List<BackupSource> places = withoutBackups || ids == null ? List.of() : openBackups();
+        Optional<BackupComparison> compared =
+                ids == null ? Optional.empty() : compare(places, plan.chosen(), ids, terms);
+        boolean missesBackups = places.isEmpty() && !terms.isEmpty() && !withoutBackups;
+        report.plan(plan, initialMember, bump, compared);
+        if (missesBackups) {
+            report.uncomparedBackups();
+        }
         if (!confirmed) {
             report.confirmation(confirmation(plan.chosen().dataDir()));
-        } else if (survivors.stream().allMatch(Survivor::isUsable)) {
-            StoppedMember member = locked.get(survivors.indexOf(plan.chosen()));
-            QuorumRecovery.Result result;
-            try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
-                result = new QuorumRecovery(member, plan.chosen(), progress)
-                        .run(initialMember.name(), initialMember.peerUrls(), bump);
-            }
-            report.recovered(plan.chosen().dataDir(), result);
-        } else {
+        } else if (!survivors.stream().allMatch(Survivor::isUsable)) {
             throw new CommandException(
                     "a directory is not usable, so nothing was changed; to go on without it: "
                             + confirmation(plan.chosen().dataDir()),
                     CommandException.FAILURE);
+        } else if (missesBackups) {
+            throw new CommandException(
+                    "the cluster has backups, which may be newer, so nothing was changed; add --backups with their place,"
+                            + " or --without-backups",
+                    CommandException.FAILURE);
+        } else {
+            carryOut(member, plan.chosen(), initialMember, bump, compared, report);
+            // A drill has other peer URLs, and leaves the backups to its original.
+            if (compared.isPresent()
+                    && plan.chosen().members().stream()
+                            .anyMatch(old -> old.peerUrls().equals(initialMember.peerUrls()))) {
+                OwnBackups.abandon(
+                        () -> places,
+                        compared.get().found().branch().id(),
+                        spec.commandLine().getOut(),
+                        err());
+            }
         }
         report.nextSteps(plan.chosen(), initialMember);
+    }
+
+    private PrintWriter err() {
+        return spec.commandLine().getErr();
+    }
+
+    private List<BackupSource> openBackups() throws CommandException {
+        try {
+            if (backups.isPresent()) {
+                return List.of(new BackupPlace(backups.get(), keyFile.orElse(null)).backups());
+            }
+            Optional<BackupSettings> configured = new MemberSettings().backups();
+            return configured.isEmpty() ? List.of() : new OwnBackups(configured.get()).openAll();
+        } catch (IOException | ConfigException e) {
+            throw unusableBackups(e);
+        }
+    }
+
+    private Optional<BackupComparison> compare(
+            List<BackupSource> places, Survivor chosen, DirectoryIds ids, Map<Long, Long> terms)
+            throws CommandException, IOException {
+        if (places.isEmpty()) {
+            return Optional.empty();
+        }
+        Path scratch = Files.createTempDirectory("cairn-backup-");
+        try (ProgressLine progress = new ProgressLine(err())) {
+            return BackupComparison.of(places, chosen, ids, terms, scratch, progress);
+        } catch (IOException e) {
+            throw unusableBackups(e);
+        } finally {
+            Directories.deleteTree(scratch);
+        }
+    }
+
+    private static CommandException unusableBackups(Exception cause) {
+        return new CommandException(
+                "cannot compare with the backups: " + Main.reason(cause)
+                        + "\nTo go on without them, add --without-backups",
+                CommandException.FAILURE);
+    }
+
+    private void carryOut(
+            StoppedMember member,
+            Survivor chosen,
+            Member initialMember,
+            long bump,
+            Optional<BackupComparison> compared,
+            RecoveryReport report)
+            throws IOException, StartException {
+        BackupComparison newer = compared.filter(BackupComparison::isNewer).orElse(null);
+        QuorumRecovery.Result result;
+        long revision;
+        try (ProgressLine progress = new ProgressLine(err())) {
+            QuorumRecovery recovery = new QuorumRecovery(member, chosen, progress);
+            PointSource point = newer == null
+                    ? null
+                    : new PointSource(
+                            newer.source(),
+                            new Target.Latest(Instant.now()),
+                            OptionalLong.of(newer.found().branch().id()),
+                            /* skipHashCheck= */ false,
+                            last -> last + bump,
+                            (_, _) -> null,
+                            progress);
+            result = recovery.run(
+                    point == null ? recovery.endOfLog() : point, initialMember.name(), initialMember.peerUrls(), bump);
+            revision = point == null ? recovery.revision() : point.plan().revision();
+        }
+        report.recovered(chosen.dataDir(), revision, result, compared.isPresent());
     }
 
     /** An earlier recovery from another directory has left no trace in this one, so only the date leads above it. */
@@ -195,6 +312,11 @@ final class RecoverCommand implements Callable<Integer> {
         }
         if (!peerUrls.isEmpty()) {
             command.append(" --initial-advertise-peer-urls=").append(quote(String.join(",", peerUrls)));
+        }
+        backups.ifPresent(place -> command.append(" --backups=").append(quote(place)));
+        keyFile.ifPresent(path -> command.append(" --backup-key-file=").append(quote(path)));
+        if (withoutBackups) {
+            command.append(" --without-backups");
         }
         bumpRevision.ifPresent(bump -> command.append(" --bump-revision=").append(bump));
         return command.toString();

@@ -2,6 +2,7 @@ package dev.cairn.etcdutl;
 
 import static java.util.stream.Collectors.joining;
 
+import dev.cairn.backup.archive.PointInTime;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
@@ -17,7 +18,9 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The text of {@code etcdutl recover}. Confined to one thread. */
 final class RecoveryReport {
@@ -65,10 +68,11 @@ final class RecoveryReport {
         out.println();
     }
 
-    void plan(RecoveryPlan plan, Member initialMember, long revisionBump) {
+    void plan(RecoveryPlan plan, Member initialMember, long revisionBump, Optional<BackupComparison> backups) {
         Survivor chosen = plan.chosen();
         out.println("Plan");
         out.println("  " + chosen.dataDir() + " is the newest usable directory of those given.");
+        backups.ifPresent(this::backups);
         out.println(
                 "  It becomes the only member of a cluster with a new ID: " + initialCluster(List.of(initialMember)));
         out.println("  The revision rises by " + revisionBump + " and is marked as compacted, so watches start again.");
@@ -77,12 +81,39 @@ final class RecoveryReport {
             out.println("  These directories are a quorum: if their members can run, start them instead.");
         }
         out.println();
-        losses(plan, initialMember);
+        losses(plan, initialMember, backups.filter(BackupComparison::isNewer));
     }
 
-    private void losses(RecoveryPlan plan, Member initialMember) {
+    private void backups(BackupComparison backups) {
+        PointInTime newest = backups.found().point();
+        out.println("  The backups in " + backups.source().place() + " reach revision " + newest.revision() + " of "
+                + newest.time() + ".");
+        out.println(
+                backups.isNewer() ? "  They have newer writes, so it gets their data." : "  It has all their writes.");
+        if (backups.isNewer()) {
+            Stream.concat(backups.found().notes().stream(), newest.obstacles().stream())
+                    .forEach(note -> out.println("  " + note));
+        }
+    }
+
+    void uncomparedBackups() {
+        out.println(
+                "NOT COMPARED: the cluster has backups, which may be newer. Add --backups with their place, or export");
+        out.println("the member's ETCD_BACKUP_DIR, ETCD_BACKUP_URL and ETCD_BACKUP_KEY_FILE.");
+        out.println();
+    }
+
+    private void losses(RecoveryPlan plan, Member initialMember, Optional<BackupComparison> newerBackups) {
         Survivor.Position end = plan.chosen().position().orElseThrow();
         out.println("What may be lost");
+        if (newerBackups.isPresent()) {
+            PointInTime newest = newerBackups.get().found().point();
+            out.println("  Writes that the cluster has acknowledged after " + newest.time() + ", or after index "
+                    + newest.index() + ".");
+            out.println("  If the directory of another member has a higher index, recover that one instead.");
+            out.println();
+            return;
+        }
         if (plan.losesNothing()) {
             out.println("  No acknowledged write: every quorum includes a voter that was examined.");
             out.println("  That does not hold if a directory is an older copy, such as a snapshot of its volume.");
@@ -119,12 +150,14 @@ final class RecoveryReport {
         out.println();
     }
 
-    void recovered(Path dataDir, QuorumRecovery.Result result) {
-        out.println("Recovered " + dataDir + " at revision " + result.revision() + " of the old cluster, as member "
+    void recovered(Path dataDir, long revision, QuorumRecovery.Result result, boolean hasBackups) {
+        out.println("Recovered " + dataDir + " at revision " + revision + " of the old cluster, as member "
                 + MemberIdentity.hex(result.identity().memberId()) + " of cluster "
                 + MemberIdentity.hex(result.identity().clusterId()) + ".");
-        out.println("Take a new backup. Earlier ones have far lower revisions: restore them only as "
-                + Runbook.RESTORE.link() + " says.");
+        if (!hasBackups) {
+            out.println("Take a new backup. Earlier ones have far lower revisions: restore them only as "
+                    + Runbook.RESTORE.link() + " says.");
+        }
         setAside(result.setAside());
     }
 

@@ -12,10 +12,11 @@ import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.storage.directory.BackupLink;
+import dev.cairn.storage.directory.RaisedSnapshot;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
-import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -100,7 +101,7 @@ final class Seeding {
                             ? new BackupLink(BackupLink.Kind.RESTORED, origin, Instant.now(), at)
                             : null,
                     progress);
-            state.checkBranchWith(this::refuseIfSuperseded);
+            state.countingLosses(point.users()).checkBranchWith(this::refuseIfSuperseded);
             if (!destination.fill(state, cluster, progress)) {
                 return false;
             }
@@ -109,7 +110,8 @@ final class Seeding {
         PointInTime plan = state.plan();
         report("revision " + plan.revision() + " of " + plan.time() + " from " + place.text(), first);
         if (continues) {
-            abandon(own.orElseThrow(), state.found().branch());
+            OwnBackups.abandon(
+                    own.orElseThrow()::openAll, state.found().branch().id(), out, err);
         }
         return true;
     }
@@ -143,22 +145,6 @@ final class Seeding {
             throw e.getCause() instanceof IOException cause
                     ? new IOException("cannot list the backups: " + GoErrors.text(cause), e)
                     : e;
-        }
-    }
-
-    /**
-     * The new cluster has taken the place of the restored branch's, and of no other. The restore is complete, so a
-     * failure here only leaves the choice to the operator.
-     */
-    private void abandon(OwnBackups backups, Branch restored) {
-        String id = BackupDirectory.hex(restored.id());
-        try {
-            backups.abandon(restored);
-            out.println(
-                    "Marked branch " + id + " as abandoned. You can still restore from it with --branch=" + id + ".");
-        } catch (IOException e) {
-            err.println("Warning: cannot mark branch " + id + " as abandoned (" + Main.reason(e)
-                    + "); run 'etcdutl backup choose' when the cluster serves.");
         }
     }
 

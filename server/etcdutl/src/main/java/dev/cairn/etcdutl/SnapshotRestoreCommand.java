@@ -8,10 +8,11 @@ import dev.cairn.config.GoSyntax;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.ProgressLine;
+import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.storage.directory.BackupLink;
+import dev.cairn.storage.directory.RaisedSnapshot;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
-import dev.cairn.storage.snapshot.RevisionBump;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -170,34 +171,18 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             RestoredCluster cluster,
             WorkProgress progress)
             throws Exception {
-        boolean several = cluster.members().size() > 1;
-        Instant now = Instant.now();
-        RaisedSnapshot raised = new RaisedSnapshot(snapshot, newest -> {
-            if (firstRevision.isPresent()) {
-                return firstRevision.get();
-            }
-            return several
-                    ? RevisionBump.ofSeveral(
-                            newest, now, now, cluster.identity().clusterId() + " " + newest)
-                    : RevisionBump.ofUndated(newest, now);
-        });
+        RaisedSnapshot raised = cluster.members().size() > 1 && firstRevision.isEmpty()
+                ? RaisedSnapshot.provisional(snapshot)
+                : new RaisedSnapshot(
+                        snapshot,
+                        newest -> firstRevision.isPresent()
+                                ? firstRevision.get()
+                                : RevisionBump.ofUndated(newest, Instant.now()));
         directory.write(raised, cluster, 0, progress);
         log().atInfo()
                 .setMessage("raised the revision, and marked it as compacted")
                 .addKeyValue("first-revision", raised.startRevision())
                 .log();
-        if (several && firstRevision.isEmpty()) {
-            printCommonRevision(raised.startRevision());
-        }
-    }
-
-    private void printCommonRevision(long first) {
-        spec.commandLine()
-                .getErr()
-                .println("All members must begin at revision " + first
-                        + ". If one shows another, restore it again with --first-revision=" + first + "."
-                        + " If clients have used the same restore earlier today, restore all members with a new"
-                        + " --initial-cluster-token instead.");
     }
 
     private void restorePoint(
@@ -209,7 +194,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         RestoredCluster cluster = asked;
         LongUnaryOperator start = revision -> revision + bumpRevision;
         if (!isBumpGiven()) {
-            long first = firstRevision.isPresent() ? firstRevision.get() : firstRevision(backups, asked, now);
+            long first = firstRevision.isPresent() ? firstRevision.get() : firstRevision(backups, several);
             start = revision -> first;
             directory.bindClusterIdToData();
             if (several) {
@@ -220,15 +205,20 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         // With other flags than the original's, this may well be a cluster for another purpose.
         String id = BackupDirectory.hex(asked.identity().clusterId());
         PointSource source = new PointSource(
-                backups,
-                target,
-                point.branch(),
-                skipHashCheck,
-                start,
-                (origin, first) -> BackupDirectory.isBootstrapDirectory(origin) && origin.startsWith(id)
-                        ? new BackupLink(BackupLink.Kind.RESTORED, origin, now, first)
-                        : null,
-                progress);
+                        backups,
+                        target,
+                        point.branch(),
+                        skipHashCheck,
+                        start,
+                        (origin, first) -> BackupDirectory.isBootstrapDirectory(origin) && origin.startsWith(id)
+                                ? new BackupLink(BackupLink.Kind.RESTORED, origin, now, first)
+                                : null,
+                        progress)
+                .countingLosses(point.users());
+        boolean provisional = several && !isBumpGiven() && firstRevision.isEmpty();
+        if (provisional) {
+            source.makeProvisional();
+        }
         directory.write(source, cluster, bumpRevision, progress);
         PointInTime plan = source.plan();
         log().atInfo()
@@ -244,10 +234,9 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         if (bumpRevision > 0 || firstRevision.isPresent()) {
             warnOfReuse(backups, source.startRevision(), err);
         }
-        if (several && !isBumpGiven() && firstRevision.isEmpty()) {
-            printCommonRevision(source.startRevision());
-            err.println("If a cluster was restored or recovered since 21:00 UTC yesterday, and has written nothing"
-                    + " here, restore all members from one file of 'etcdutl backup export' instead.");
+        if (provisional) {
+            err.println("Restore all members before you start one. If one shows another first-revision than "
+                    + source.startRevision() + ", restore all from one file of 'etcdutl backup export' instead.");
         }
     }
 
@@ -264,13 +253,8 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
     }
 
     /** Clients remember revisions of the old cluster, and of every cluster that was restored from it. */
-    private long firstRevision(BackupSource backups, RestoredCluster asked, Instant now) throws Exception {
-        BackupSource.Reach known = backups.known();
-        Instant dated = known.newest().equals(Instant.MIN) ? now : known.newest();
-        return asked.members().size() == 1
-                ? RevisionBump.ofOne(known.highestRevision(), dated, now)
-                : RevisionBump.ofSeveral(
-                        known.highestRevision(), dated, now, asked.identity().clusterId() + " " + point.text());
+    private static long firstRevision(BackupSource backups, boolean several) throws IOException {
+        return several ? RevisionBump.ofSeveral(backups.known().highestRevision()) : PointSource.firstRevision(backups);
     }
 
     private boolean isBumpGiven() {

@@ -146,13 +146,15 @@ class LongRangeTest {
                         .setLimit(15)
                         .build();
                 RangeResponse.Builder merged = RangeResponse.newBuilder();
-                Throwable refusal = catchThrowable(
-                        () -> kv.rangeStream(request).forEachRemaining(chunk -> merged.mergeFrom(chunk.getRangeResponse())));
+                Throwable refusal = catchThrowable(() ->
+                        kv.rangeStream(request).forEachRemaining(chunk -> merged.mergeFrom(chunk.getRangeResponse())));
                 if (target == SortTarget.KEY && order != SortOrder.DESCEND) {
                     assertThat(refusal).isNull();
                     assertThat(merged.build()).isEqualTo(kv.range(request));
                 } else {
-                    assertThat(refusal).as("%s %s", target, order).hasMessageContaining(EtcdError.RANGE_STREAM_SORT.message());
+                    assertThat(refusal)
+                            .as("%s %s", target, order)
+                            .hasMessageContaining(EtcdError.RANGE_STREAM_SORT.message());
                 }
             }
         }

@@ -6,6 +6,7 @@ import dev.cairn.member.access.RootProposer;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.history.HistoryDuty;
+import dev.cairn.member.identity.ForceRearming;
 import dev.cairn.member.loop.ElectionTickAdvance;
 import dev.cairn.member.loop.LeaderChangeLog;
 import dev.cairn.member.loop.LoopLimits;
@@ -20,6 +21,7 @@ import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.repair.HashComparison;
 import dev.cairn.member.repair.Replacements;
 import dev.cairn.member.repair.SelfPromotion;
+import dev.cairn.member.restore.RevisionRaise;
 import dev.cairn.member.snapshot.DamageHandOver;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
@@ -30,6 +32,7 @@ import dev.cairn.raft.RaftConfig;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.RaftRole;
 import dev.cairn.watch.WatchHub;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +60,7 @@ public final class MemberCore {
     private static final long FLUSH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final ServerConfig config;
+    private final Path walDirectory;
     private final LoopLimits limits;
     private final NanoClock clock;
     private final MemberMeter meter;
@@ -71,6 +75,7 @@ public final class MemberCore {
     private final MemberPublisher publisher;
     private final LeaderChangeLog leaderLog;
     private final Runnable onLeader;
+    private final RevisionRaise raise;
     private final RaftNode raft;
     private final RaftLoop raftLoop;
     private final CompletableFuture<Void> versionDecided = new CompletableFuture<>();
@@ -84,6 +89,7 @@ public final class MemberCore {
             MemberEnvironment environment) {
         this.config = config;
         this.meter = meter;
+        walDirectory = state.walDirectory();
         limits = environment.limits().loops();
         clock = environment.clock();
         MemoryPlan memory = state.store().memory();
@@ -121,6 +127,8 @@ public final class MemberCore {
         replacements = new Replacements(repairs);
         promotion = new SelfPromotion(repairs);
 
+        raise = new RevisionRaise(
+                state.pendingRaise(), state.store(), replication::mayCommitForThisBuild, environment::wallClockMillis);
         onLeader = environment::leaderChanged;
         leaderLog = new LeaderChangeLog(replication.memberId());
         // Must be set before the Raft core can send messages to members.
@@ -261,6 +269,10 @@ public final class MemberCore {
             Runnable check = () -> promotion.check(published.isDone());
             duties.add(PeriodicDuties.onlyEvery(SelfPromotion.CHECK_NANOS, now, check));
         }
+        if (config.forceNewCluster()) {
+            duties.add(
+                    PeriodicDuties.onlyEvery(ForceRearming.CHECK_NANOS, now, new ForceRearming(config, walDirectory)));
+        }
         duties.add(stateMachine.snapshots());
         Replica replica = replication.replica();
         if (replica != null) {
@@ -341,6 +353,8 @@ public final class MemberCore {
     private void onRole(RaftRole role, long leader, long term) {
         if (role == RaftRole.LEADER) {
             replication.history().leads(term);
+            // No other proposal has been given to the core in this term, so no write and no publication precedes it.
+            raise.entry().filter(_ -> raft.acceptsProposals()).ifPresent(entry -> raft.propose(List.of(entry)));
             housekeeping.elected();
             leases.role().lead(term);
         } else {

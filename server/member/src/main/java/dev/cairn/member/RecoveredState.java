@@ -1,6 +1,7 @@
 package dev.cairn.member;
 
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.restore.PendingRaise;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.StorageException;
@@ -8,6 +9,8 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -29,6 +32,14 @@ public record RecoveredState(
         SnapStore snapshots,
         long snapshotIndex,
         boolean alone) {
+    PendingRaise pendingRaise() {
+        try {
+            return PendingRaise.load(walDirectory);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** The committed entries that the store lacks. Only valid before the member runs. */
     public List<Entry> committedEntries() {
         long applied = store.appliedState().index();

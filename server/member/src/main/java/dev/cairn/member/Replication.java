@@ -21,6 +21,7 @@ import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.loop.TimeoutCause;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.EntrySettings;
+import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.QuorumContact;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
@@ -150,6 +151,18 @@ public final class Replication {
     boolean allRunCairn() {
         return cluster.view().members().stream()
                 .allMatch(member -> member.id() == memberId() || peers.runsCairn(member.id()));
+    }
+
+    /**
+     * Whether a quorum has shown that it applies the entries of this build. etcd gets a snapshot in their place, but an
+     * earlier build would get the entries.
+     */
+    boolean mayCommitForThisBuild() {
+        List<Member> voters = cluster.view().voters();
+        long able = voters.stream()
+                .filter(voter -> voter.id() == memberId() || peers.runsCairn(voter.id()))
+                .count();
+        return able > voters.size() / 2 && !history.hasPeerOfEarlierBuild();
     }
 
     public HistoryGuard history() {

@@ -23,6 +23,7 @@ import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.exception.SdkServiceException;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
@@ -98,13 +99,16 @@ final class Connections {
 
     /**
      * Outlasts half a minute of throttling, because a restore fails if any one of its thousands of requests does. Other
-     * failures are reported within two seconds.
+     * failures are reported within two seconds. Each vendor has its own codes for throttling, so any 503 counts.
      */
     private static RetryStrategy retries() {
         return AwsRetryStrategy.standardRetryStrategy().toBuilder()
                 .maxAttempts(ATTEMPTS_MAX)
                 .circuitBreakerEnabled(false)
                 .backoffStrategy(BackoffStrategy.exponentialDelay(Duration.ofMillis(50), Duration.ofMillis(200)))
+                .treatAsThrottling(failure -> failure instanceof SdkServiceException refusal
+                        && (refusal.isThrottlingException()
+                                || refusal.statusCode() == HttpURLConnection.HTTP_UNAVAILABLE))
                 .throttlingBackoffStrategy(
                         BackoffStrategy.exponentialDelayHalfJitter(Duration.ofMillis(500), Duration.ofSeconds(8)))
                 .build();

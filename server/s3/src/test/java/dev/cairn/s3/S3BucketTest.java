@@ -2,8 +2,10 @@ package dev.cairn.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.base.Stopwatch;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
@@ -247,6 +249,21 @@ class S3BucketTest {
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isZero();
         assertThat(requests).containsExactly("expired", "renewed", "renewed");
+    }
+
+    /** The ten attempts after other failures take less than two seconds. */
+    @Test
+    @Tag("slow")
+    void shouldOutlastA503WithAnUnknownCode() throws Exception {
+        Stopwatch sinceFirst = Stopwatch.createUnstarted();
+        S3Bucket bucket = bucket(Duration.ofSeconds(30), exchange -> {
+            boolean busy = (sinceFirst.isRunning() ? sinceFirst : sinceFirst.start())
+                            .elapsed()
+                            .toSeconds()
+                    < 3;
+            answer(exchange, busy ? 503 : 204, busy ? "<Error><Code>SlowDownRead</Code></Error>" : "");
+        });
+        assertThatNoException().isThrownBy(() -> bucket.delete("key"));
     }
 
     /** Runs in a JVM that has its credentials from a file, and whose SDK repeats no request. */

@@ -1,5 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
+import dev.cairn.member.api.Runbook;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.proto.cairnpb.CompactionHash;
 import dev.cairn.proto.cairnpb.Diagnosis.Detail;
@@ -7,10 +8,12 @@ import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.MemberData;
 import dev.cairn.proto.cairnpb.MemberOverview;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BinaryOperator;
 
 /**
@@ -56,7 +59,25 @@ final class DataRules {
                         + " after entry " + data.getAppliedIndex());
             }
         }
+        stoppedAhead(cluster, newest.values())
+                .ifPresent(id -> finding.setRunbook(Runbook.LOST_QUORUM.anchor())
+                        .setAdvice("Keep the directory of " + name(cluster, id) + ": it has stopped, and has the newest"
+                                + " data. If the others came back from older volumes, stop all members, and run 'etcdutl"
+                                + " recover' on its directory. That loses what the others have written since."));
         return List.of(finding);
+    }
+
+    /** The member that has stopped for its other history, if its revision is above those of all others. */
+    private static Optional<Long> stoppedAhead(ClusterReports cluster, Collection<MemberData> known) {
+        return known.stream()
+                .filter(data -> data.getForked() && !data.getOutdated())
+                .filter(data -> known.stream()
+                        .allMatch(other ->
+                                other.getMember() == data.getMember() || other.getRevision() < data.getRevision()))
+                .map(MemberData::getMember)
+                .filter(id -> cluster.membersThat(member -> member.getId() == id && cluster.runs(member))
+                        .isEmpty())
+                .findAny();
     }
 
     private static void addReported(MemberOverview member, Map<List<Long>, String> differences) {

@@ -81,6 +81,14 @@ final class MemberRules {
         for (MemberOverview voter : silent) {
             finding.addMembers(voter.getId()).addEvidence(Texts.name(voter) + " does not respond");
         }
+        for (MemberOverview voter : voters) {
+            if (Boolean.parseBoolean(
+                    SettingRules.valueOf(SharedSetting.FORCE_NEW_CLUSTER, ClusterReports.vitals(voter)))) {
+                finding.addEvidence(
+                        Texts.name(voter) + " has --force-new-cluster, which acts only once, in case it was"
+                                + " merely left on; to force again, stop it, delete the file 'forced' beside its WAL, and start it");
+            }
+        }
         return finding.addEvidence("writes, logins and linearizable reads fail");
     }
 

@@ -177,7 +177,7 @@ final class SettingRules {
     }
 
     /** Empty if the member has not reported the setting. */
-    private static String valueOf(SharedSetting setting, Vitals vitals) {
+    static String valueOf(SharedSetting setting, Vitals vitals) {
         return vitals.getSettingsList().stream()
                 .filter(each -> each.getFlag().equals(setting.flag()))
                 .map(FlagValue::getValue)

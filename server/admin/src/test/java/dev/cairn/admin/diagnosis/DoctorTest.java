@@ -256,7 +256,33 @@ class DoctorTest {
                         "member1 has revision 290 with 40 keys after entry 300",
                         "member3 has revision 70 with 20 keys after entry 80",
                         "member2 has revision 291 with 41 keys after entry 301");
-        assertThat(diagnose(Detail.PUBLIC).toString()).contains("revision 70").doesNotContain("20 keys");
+        assertThat(diagnose(Detail.PUBLIC).toString())
+                .contains("revision 70")
+                .doesNotContain("20 keys", "etcdutl recover");
+    }
+
+    @Test
+    void shouldLeadToARecoveryIfTheMemberThatHasStoppedHasTheNewestData() {
+        data(1, 1, 60, 10);
+        data(1, 3, 65, 15).setDiffersIndex(52).setForked(true);
+        silence(3);
+        assertThat(diagnose(Detail.ROOT).getFindings(0).getAdvice())
+                .startsWith("Keep the directory of member3: it has stopped, and has the newest data.")
+                .contains("etcdutl recover");
+    }
+
+    @Test
+    void shouldSayWhyAForcedMemberHasNoLeader() {
+        silence(2);
+        silence(3);
+        vitals(1).setLeader(0);
+        assertThat(diagnose(Detail.ROOT).toString()).contains("no-leader").doesNotContain("--force-new-cluster");
+        vitals(1)
+                .clearSettings()
+                .addSettingsBuilder()
+                .setFlag("force-new-cluster")
+                .setValue("true");
+        assertThat(diagnose(Detail.ROOT).toString()).contains("member1 has --force-new-cluster, which acts only once");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.cairn.backup.archive;
 import dev.cairn.backup.archive.ArchivedRows.Piece;
 import dev.cairn.backup.archive.BackupDirectory.Full;
 import dev.cairn.backup.archive.BackupDirectory.Segment;
+import dev.cairn.mvcc.MemoryTables;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
@@ -58,6 +59,7 @@ public final class PointInTime {
 
     private final Full full;
     private final long revision;
+    private final long index;
     private final ArchivedRows rows;
     private final long bytes;
     private final Tables tables;
@@ -88,7 +90,9 @@ public final class PointInTime {
         this.settings = search.settings;
         this.hasSettings = search.anySettings;
         this.time = search.lastTime == null ? full.time() : search.lastTime;
-        this.tables = replay(search, rows).finish(settings, notes::add);
+        TableReplay replay = replay(search, rows);
+        this.tables = replay.finish(settings, notes::add);
+        this.index = Math.max(replay.index(), search.index());
         noteSettings(search);
         noteNextRevision(search);
     }
@@ -215,6 +219,20 @@ public final class PointInTime {
         return revision;
     }
 
+    /** For the newest state: the last entry of the log that it is known to include. */
+    public long index() {
+        return index;
+    }
+
+    /** A copy of the small tables. */
+    public Tables tables() {
+        Tables copy = new MemoryTables();
+        for (Table table : Table.values()) {
+            tables.forEach(table, (key, value) -> copy.put(table, key, value));
+        }
+        return copy;
+    }
+
     /** Makes a file of a catalog readable. It may be called more than once for a file. */
     @FunctionalInterface
     public interface Fetcher {
@@ -325,7 +343,12 @@ public final class PointInTime {
 
     /** Returns the content of the full backup, continued to the target. */
     public TableSource from(TableSource base) {
-        return new PointContent(base, rows, tables, base.bytes() + bytes);
+        return from(base, tables);
+    }
+
+    /** As {@link #from(TableSource)}, with other small tables. */
+    public TableSource from(TableSource base, Tables changed) {
+        return new PointContent(base, rows, changed, base.bytes() + bytes);
     }
 
     /** Searches the segments that continue one full backup. */

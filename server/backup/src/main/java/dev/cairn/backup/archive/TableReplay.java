@@ -140,6 +140,11 @@ final class TableReplay {
         return found.values();
     }
 
+    /** The last entry that has been replayed. */
+    long index() {
+        return index;
+    }
+
     /**
      * Returns the tables of the point.
      *

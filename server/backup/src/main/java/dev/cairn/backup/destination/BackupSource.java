@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -134,6 +135,12 @@ public final class BackupSource {
      * @throws ArchiveException when the place has no full backup
      */
     public BranchChoice open(Path scratch, WorkProgress progress) throws IOException {
+        return openUnlessEmpty(scratch, progress)
+                .orElseThrow(() -> new ArchiveException(place + " has no full backup"));
+    }
+
+    /** As {@link #open}, but empty when the place has no full backup. */
+    public Optional<BranchChoice> openUnlessEmpty(Path scratch, WorkProgress progress) throws IOException {
         Path root = local == null ? scratch : local;
         List<Inventory> found = new ArrayList<>();
         if (named != null && !BackupDirectory.isClusterId(named)) {
@@ -150,9 +157,9 @@ public final class BackupSource {
             }
         }
         if (found.stream().allMatch(inventory -> inventory.files().fulls().isEmpty())) {
-            throw new ArchiveException(place + " has no full backup");
+            return Optional.empty();
         }
-        return new BranchChoice(this, new Downloads(top, found, local == null, progress), root, progress);
+        return Optional.of(new BranchChoice(this, new Downloads(top, found, local == null, progress), root, progress));
     }
 
     /** Reads all names in a directory. No full backup is folded, because {@code backup list} shows them all. */
@@ -205,7 +212,7 @@ public final class BackupSource {
     }
 
     /** The place that the operator has named. */
-    String place() {
+    public String place() {
         return place;
     }
 

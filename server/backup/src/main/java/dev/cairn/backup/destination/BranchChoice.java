@@ -162,6 +162,18 @@ public final class BranchChoice {
         }
     }
 
+    /** Marks one branch as abandoned. No file is deleted because of that, and if its cluster runs, it removes the marker. */
+    public void abandon(Branch branch) throws IOException {
+        downloads
+                .bucket()
+                .mark(BackupDirectory.named(root, branch.directory()), new Marker.Abandoned(branch.id()).name());
+    }
+
+    /** The branches that are not abandoned, the one with the newest file last. */
+    public List<Branch> live() {
+        return branches.stream().filter(branch -> !branch.abandoned()).toList();
+    }
+
     /**
      * Finds the files that restore a point in time, and makes them readable. See {@link PointInTime#find}.
      *
@@ -175,9 +187,7 @@ public final class BranchChoice {
             return find(branch, line.isEmpty() ? branch.files() : line, target, withoutHash);
         }
         List<Branch> abandoned = branches.stream().filter(Branch::abandoned).toList();
-        List<Branch> live = abandoned.size() == branches.size()
-                ? branches
-                : branches.stream().filter(branch -> !branch.abandoned()).toList();
+        List<Branch> live = abandoned.size() == branches.size() ? branches : live();
         if (live.size() > 1) {
             return findBeforeFork(live, target, withoutHash);
         }

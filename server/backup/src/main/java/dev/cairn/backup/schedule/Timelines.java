@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -239,5 +240,11 @@ public final class Timelines {
             parent = each;
         }
         return List.of();
+    }
+
+    /** The term of each timeline that a stopped member knows, by its ID. Empty if the member has had no backups. */
+    public static Map<Long, Long> storedTerms(Path log, long directoryId) {
+        return new TimelineFile(log, directoryId)
+                .read().stream().collect(Collectors.toMap(Timeline::id, Timeline::term, Math::max));
     }
 }

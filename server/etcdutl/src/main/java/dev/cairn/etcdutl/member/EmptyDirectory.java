@@ -2,29 +2,25 @@ package dev.cairn.etcdutl.member;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
-import dev.cairn.files.FileOwner;
-import dev.cairn.files.RegularFiles;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.quorum.FileExchange;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.stream.Stream;
 
 /**
  * The directories of a member that gets its first data from a restore. Unlike {@link LocalFiles}, it never moves data
- * away. The new files are written under a fixed name, so a command that is killed again and again fills no volume.
- * Confined to the main thread.
+ * away. Confined to the main thread.
  */
 public final class EmptyDirectory {
-    private static final String STAGING = "seeding";
     private static final String FILES_OF_WAITING = "lock|(last-run|repair\\.json)(\\.tmp)?";
 
     /** Is asked when the new files are complete, and before the server can see them. */
@@ -56,6 +52,8 @@ public final class EmptyDirectory {
         }
         try (Stream<Path> files = Files.walk(member, FileVisitOption.FOLLOW_LINKS)) {
             return files.filter(file -> !Files.isDirectory(file))
+                    .filter(file ->
+                            !LocalFiles.isUncommitted(member.relativize(file).getName(0)))
                     .anyMatch(file -> !member.relativize(file).toString().matches(FILES_OF_WAITING));
         }
     }
@@ -64,11 +62,10 @@ public final class EmptyDirectory {
         return LocalFiles.entries(wal).stream().anyMatch(file -> file.toString().endsWith(".wal"));
     }
 
-    /** Puts a separate WAL in its place, if a restore was killed between its two renames. */
-    public void finishInterrupted() throws IOException {
-        Path stagedWal = LocalFiles.beside(wal, STAGING);
-        if (Files.exists(stagedWal) && !hasLog() && hasData()) {
-            LocalFiles.rename(stagedWal, wal);
+    /** Completes a restore that was killed while it put its files in place. */
+    public void finishInterrupted(Duration patience) throws IOException, StartException, InterruptedException {
+        if (FileExchange.interrupted(dataDir).isPresent()) {
+            new LocalFiles(dataDir, wal, patience).close();
         }
     }
 
@@ -84,25 +81,19 @@ public final class EmptyDirectory {
             Duration patience,
             WorkProgress progress)
             throws IOException, StartException, InterruptedException {
-        Directories.createPrivate(member);
-        // With this file in the directory, LocalFiles locks it against a server and against a second restore.
-        RegularFiles.openPrivate(member.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)
-                .close();
-        FileOwner owner = FileOwner.of(dataDir);
-        if (owner != null) {
-            owner.give(member);
-        }
         try (LocalFiles files = new LocalFiles(dataDir, wal, patience);
-                LocalFiles.Staging staging = files.staging(STAGING)) {
-            staging.write(content, cluster, /* revisionBump= */ 0, progress);
+                FileExchange exchange = files.exchange()) {
+            exchange.write(content, cluster, /* revisionBump= */ 0, progress);
             if (!confirmation.isGiven()) {
                 return false;
             }
             if (hasData()) {
                 throw new IOException(dataDir + " has got data during the restore, so nothing was changed");
             }
-            Directories.deleteTree(member);
-            staging.install();
+            // These have only the files of a server that has waited.
+            for (Path old : exchange.install(progress)) {
+                Directories.deleteTree(old);
+            }
             return true;
         }
     }

@@ -12,8 +12,8 @@ import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.quorum.DirectoryInspection;
+import dev.cairn.storage.quorum.FileExchange;
 import dev.cairn.storage.quorum.Survivor;
-import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * WAL_DIR          becomes  WAL_DIR.old-N           outside, because etcd empties the directory for a new WAL
  * </pre>
  *
- * <p>A separate WAL leaves first and arrives last. After a crash in between, the server refuses the store without its
- * WAL, whereas a WAL without its store could look like a new cluster.
+ * <p>When the member is left empty, a separate WAL leaves first. After a crash in between, the server refuses the store
+ * without its WAL, whereas a WAL without its store could look like a new cluster. New files come by a {@link FileExchange}.
  */
 public final class LocalFiles implements AutoCloseable {
     private static final String MEMBER = "member";
@@ -42,7 +42,8 @@ public final class LocalFiles implements AutoCloseable {
     private final Path member;
     private final Path wal;
     private final @Nullable FileOwner owner;
-    private final @Nullable StoppedMember lock;
+    private final Duration patience;
+    private @Nullable StoppedMember lock;
 
     /** @param patience how long to wait for a server that uses the files; zero for no limit */
     public LocalFiles(MemberSettings settings, Duration patience)
@@ -53,6 +54,7 @@ public final class LocalFiles implements AutoCloseable {
     /** Both paths are absolute. */
     LocalFiles(Path dataDir, Path walDir, Duration patience) throws IOException, StartException, InterruptedException {
         this.dataDir = dataDir;
+        this.patience = patience;
         member = dataDir.resolve(MEMBER);
         wal = realWal(member, walDir);
         if (member.startsWith(wal)) {
@@ -70,6 +72,10 @@ public final class LocalFiles implements AutoCloseable {
         }
         requireRenamable(member);
         lock = hasMember || hasSeparateLog() ? StoppedMember.open(dataDir, Optional.of(wal), patience) : null;
+        Optional<FileExchange> interrupted = FileExchange.interrupted(dataDir);
+        if (interrupted.isPresent()) {
+            interrupted.get().finish(WorkProgress.UNSEEN);
+        }
     }
 
     static Path realWal(Path member, Path walDir) throws IOException {
@@ -83,7 +89,7 @@ public final class LocalFiles implements AutoCloseable {
                     + (Files.exists(dataDir) ? " has no data." : " does not exist."));
             return;
         }
-        String name = unusedName();
+        String name = "old-" + unusedNumber();
         Path old = dataDir.resolve(name);
         Directories.createPrivate(old);
         if (hasSeparateLog()) {
@@ -115,81 +121,76 @@ public final class LocalFiles implements AutoCloseable {
     }
 
     /** Writes the new files completely before it sets the old ones aside. */
-    void restore(TableSource content, RestoredCluster cluster, long revisionBump, PrintWriter out, PrintWriter err)
-            throws IOException, StartException {
-        Directories.createPrivate(dataDir);
-        try (Staging staging = new Staging(Files.createTempDirectory(dataDir, "restoring-"))) {
-            try (ProgressLine progress = new ProgressLine(err)) {
-                staging.write(scratch -> content, cluster, revisionBump, progress);
-            }
-            setAside(out);
-            staging.install();
+    void restore(
+            RestoredDirectory.Source content,
+            RestoredCluster cluster,
+            long revisionBump,
+            PrintWriter out,
+            PrintWriter err)
+            throws IOException, StartException, InterruptedException {
+        List<Path> old;
+        try (FileExchange exchange = exchange();
+                ProgressLine progress = new ProgressLine(err)) {
+            exchange.write(content, cluster, revisionBump, progress);
+            old = exchange.install(progress);
+        }
+        if (old.size() > 1) {
+            reportOld("WAL", old.getLast(), old.getLast(), out);
+        }
+        reportOld("data", old.getFirst(), old.getFirst().resolve(MEMBER), out);
+    }
+
+    private static void reportOld(String what, Path directory, Path files, PrintWriter out) throws IOException {
+        if (entries(files).isEmpty()) {
+            Files.delete(files);
+            Files.deleteIfExists(directory);
+        } else {
+            out.println("The old " + what + " is in " + directory + ".");
         }
     }
 
-    /** Returns a place for new files, in a directory of this name within the data directory. */
-    Staging staging(String name) {
-        return new Staging(dataDir.resolve(name));
-    }
-
-    /** The new files of a member until they are complete. Closing deletes what has not been installed. */
-    final class Staging implements AutoCloseable {
-        private final Path directory;
-        private final Path stagedWal;
-
-        private Staging(Path directory) {
-            this.directory = directory;
-            stagedWal = isWalSeparate()
-                    ? beside(wal, String.valueOf(directory.getFileName()))
-                    : directory.resolve(dataDir.relativize(wal));
-        }
-
-        /** First deletes what a killed command has left here. */
-        void write(RestoredDirectory.Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
-                throws IOException, StartException {
-            requireRoomForWal();
-            close();
+    /** Locks the member, also if it has no files yet, and begins the exchange of its files. */
+    FileExchange exchange() throws IOException, StartException, InterruptedException {
+        requireRoomForWal();
+        for (Path directory : isWalSeparate() ? List.of(member, wal) : List.of(member)) {
             Directories.createPrivate(directory);
-            RestoredDirectory.at(directory, Optional.of(stagedWal)).write(content, cluster, revisionBump, progress);
             giveToOwner(directory);
-            giveToOwner(stagedWal);
         }
+        if (lock == null) {
+            lock = StoppedMember.open(dataDir, Optional.of(wal), patience);
+        }
+        return FileExchange.ofRestore(dataDir, wal, unusedNumber());
+    }
 
-        /** The member's directory and a separate WAL directory must be missing or empty. */
-        void install() throws IOException {
-            rename(directory.resolve(MEMBER), member);
-            if (isWalSeparate()) {
-                rename(stagedWal, wal);
-            }
-        }
-
-        @Override
-        public void close() throws IOException {
-            Directories.deleteTree(stagedWal);
-            Directories.deleteTree(directory);
-        }
+    /** Whether the files are those of a Cairn member that has run. */
+    boolean hasStore() {
+        return lock != null && lock.hasStore();
     }
 
     private void requireRoomForWal() throws IOException {
         if (isWalSeparate()) {
             requireRenamable(wal);
-            if (!hasSeparateLog() && !entries(wal).isEmpty()) {
+            if (!hasSeparateLog() && !entries(wal).stream().allMatch(LocalFiles::isUncommitted)) {
                 throw new IOException("the WAL directory " + wal + " has other files, but no WAL");
             }
         }
     }
 
+    static boolean isUncommitted(Path file) {
+        return FileExchange.isUncommitted(String.valueOf(file.getFileName()));
+    }
+
     /** A repetition after a crash finds the name that the WAL already has. */
-    private String unusedName() throws IOException {
+    private int unusedNumber() throws IOException {
         for (int number = 1; ; number++) {
             String name = "old-" + number;
             if (entries(dataDir.resolve(name)).isEmpty() && !(hasSeparateLog() && Files.exists(beside(wal, name)))) {
-                return name;
+                return number;
             }
         }
     }
 
-    static Path beside(Path directory, String suffix) {
+    private static Path beside(Path directory, String suffix) {
         return directory.resolveSibling(directory.getFileName() + "." + suffix);
     }
 
@@ -214,7 +215,7 @@ public final class LocalFiles implements AutoCloseable {
         }
     }
 
-    static void rename(Path from, Path to) throws IOException {
+    private static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, ATOMIC_MOVE);
         Directories.syncParent(to);
         Directories.syncParent(from);

@@ -4,25 +4,35 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.PrintedFindings;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.membership.Member;
+import dev.cairn.member.restore.PendingRaise;
+import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.storage.check.DatabaseCheck;
+import dev.cairn.storage.directory.RestoreNote;
 import dev.cairn.storage.directory.RestoredCluster;
+import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.storage.install.DatabaseSummary;
 import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.NewestRevision;
-import dev.cairn.storage.snapshot.RevisionBump;
+import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Replaces a member's files with a snapshot. The first revision and the cluster's token follow from the arguments
- * alone, so members that get the same arguments form one cluster, and others cannot join it. Confined to the main
+ * Replaces a member's files with a snapshot. The provisional revision and the cluster's token follow from the
+ * arguments alone, so members that get the same arguments form one cluster, and others cannot join it. Confined to the main
  * thread.
  */
 public final class MemberRestore {
@@ -33,20 +43,20 @@ public final class MemberRestore {
 
     @Option(
             names = "--initial-cluster",
-            required = true,
             paramLabel = "MEMBERS",
-            description = "All members of the new cluster, as comma-separated name=URL pairs.")
-    private String initialCluster = "";
+            description =
+                    "All members of the new cluster, as comma-separated name=URL pairs (default: the snapshot's voters).")
+    private Optional<String> initialCluster = Optional.empty();
 
     @Option(
             names = "--seen-revision",
-            required = true,
             paramLabel = "N",
             description = "The highest revision that clients may have seen, or '" + EXPORTED
-                    + "' for a new file of 'etcdutl backup export'.")
-    private String seenRevision = "";
+                    + "' for a new file of 'etcdutl backup export'. Needed only if etcd will run the members.")
+    private Optional<String> seenRevision = Optional.empty();
 
-    public void run(MemberSettings settings, Duration patience, PrintWriter out, PrintWriter err)
+    /** Returns the note of an exported file. */
+    public Optional<RestoreNote> run(MemberSettings settings, Duration patience, PrintWriter out, PrintWriter err)
             throws ConfigException, IOException, StartException, InterruptedException {
         OptionalLong seen = seen();
         String name = settings.name();
@@ -55,44 +65,86 @@ public final class MemberRestore {
             String digest = check(out, err);
             try (DatabaseFile content = DatabaseFile.open(file, /* withoutHash= */ true, WorkProgress.UNSEEN)) {
                 NewestRevision saved = NewestRevision.of(content);
-                if (seen.isEmpty() && !saved.isBump()) {
+                if (seenRevision.equals(Optional.of(EXPORTED)) && !saved.isBump()) {
                     throw new IOException(
                             file + " is not from 'etcdutl backup export'; --seen-revision must be a number");
                 }
-                long first = seen.isEmpty()
+                Optional<RestoreNote> note = RestoreNote.in(file);
+                boolean fixed = seen.isEmpty()
+                        && note.filter(RestoreNote::fixesRevision).isPresent();
+                long first = fixed || seenRevision.equals(Optional.of(EXPORTED))
                         ? saved.revision()
-                        : Math.max(seen.getAsLong(), saved.revision()) + RevisionBump.MARGIN;
+                        : Math.max(seen.orElse(0), saved.revision()) + RevisionBump.MARGIN;
                 long old = files.revision(err);
-                if (old > first) {
-                    String step = seen.isEmpty()
+                // The leader raises the revision only if it runs Cairn.
+                if (old > first && (fixed || seenRevision.isPresent() || !files.hasStore())) {
+                    String step = fixed || seenRevision.equals(Optional.of(EXPORTED))
                             ? "export a new file with 'etcdutl backup export', and restore it on all members"
                             : "restore all members with the highest revision of any of them as --seen-revision";
                     throw new IOException("this member has revision " + old + ", but the restored cluster would begin"
                             + " at " + first + ", so watches would miss events; " + step);
                 }
+                String members = initialCluster.isPresent() ? initialCluster.get() : votersOfFile(name);
                 RestoredCluster cluster = RestoredCluster.of(
-                        name, initialCluster, "restored-" + first + "-" + digest, peerUrls, new SystemNames());
-                files.restore(content, cluster, first - saved.revision(), out, err);
+                        name, members, "restored-" + first + "-" + digest, peerUrls, new SystemNames());
+                PendingRaise raise =
+                        fixed ? PendingRaise.NONE : PendingRaise.of(first).above(old);
+                files.restore(withPendingRaise(content, raise), cluster, first - saved.revision(), out, err);
+                if (initialCluster.isEmpty()) {
+                    out.println("The members are those of the snapshot: " + members);
+                }
                 out.println("Restored " + name + " as a member of cluster "
-                        + Long.toHexString(cluster.identity().clusterId()) + ", at revision " + first + ".");
+                        + Long.toHexString(cluster.identity().clusterId()) + ", at revision " + first
+                        + (fixed ? "." : " or above."));
+                return note;
             }
         }
     }
 
-    /** Empty for an exported file. The value of a metric may have an exponent. */
+    private static RestoredDirectory.Source withPendingRaise(TableSource content, PendingRaise raise) {
+        return new RestoredDirectory.Source() {
+            @Override
+            public TableSource open(Path scratch) {
+                return content;
+            }
+
+            @Override
+            public void addTo(Path log) throws IOException {
+                raise.store(log);
+            }
+        };
+    }
+
+    /** In the form of {@code --initial-cluster}. Every member reads the same list from the same file. */
+    private String votersOfFile(String self) throws IOException, ConfigException {
+        List<Member> voters = DatabaseSummary.read(file).cluster().voters();
+        String text = voters.stream()
+                .sorted(Comparator.comparing(Member::name))
+                .flatMap(voter -> voter.peerUrls().stream().map(url -> voter.name() + "=" + url))
+                .collect(Collectors.joining(","));
+        List<String> names = voters.stream().map(Member::name).toList();
+        if (!names.contains(self) || names.contains("")) {
+            throw new ConfigException("the snapshot has the voters \"" + text + "\", but each needs a name, and " + self
+                    + " must be among them; give all members the same --initial-cluster");
+        }
+        return text;
+    }
+
+    /** Empty unless a number is given. The value of a metric may have an exponent. */
     private OptionalLong seen() throws ConfigException {
-        if (seenRevision.equals(EXPORTED)) {
+        String text = seenRevision.orElse(EXPORTED);
+        if (text.equals(EXPORTED)) {
             return OptionalLong.empty();
         }
         long seen;
         try {
-            seen = new BigDecimal(seenRevision.strip()).longValueExact();
+            seen = new BigDecimal(text.strip()).longValueExact();
         } catch (NumberFormatException | ArithmeticException e) {
             seen = -1;
         }
         if (seen < 0 || seen > RevisionBump.FIRST_MAX) {
             throw new ConfigException(
-                    "--seen-revision must be a revision or '" + EXPORTED + "', but is \"" + seenRevision + '"');
+                    "--seen-revision must be a revision or '" + EXPORTED + "', but is \"" + text + '"');
         }
         return OptionalLong.of(seen);
     }

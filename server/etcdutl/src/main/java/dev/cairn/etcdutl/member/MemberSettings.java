@@ -1,5 +1,6 @@
 package dev.cairn.etcdutl.member;
 
+import dev.cairn.config.BackupSettings;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
@@ -10,7 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /**
@@ -79,6 +82,17 @@ public final class MemberSettings {
         return text.isEmpty() ? dataDir().resolve("member/wal") : path("wal-dir", walDir, text);
     }
 
+    /** Empty if the settings name no place for backups. */
+    public Optional<BackupSettings> backups() throws ConfigException {
+        if (!configFile.isEmpty()) {
+            return read(List.of("--config-file", configFile)).backups();
+        }
+        return read(Stream.of("backup-dir", "backup-url", "backup-key-file")
+                        .map(flag -> "--" + flag + "=" + variable(flag))
+                        .toList())
+                .backups();
+    }
+
     /** A line for the member's configuration file if it has one, and otherwise for its file of variables. */
     public String line(String flag, String value) {
         return (configFile.isEmpty() ? variableName(flag) + "=" : flag + ": ") + '"' + value + '"';
@@ -110,9 +124,13 @@ public final class MemberSettings {
         if (configFile.isEmpty()) {
             return variable(flag);
         }
-        Outcome outcome = CommandLine.read(List.of("--config-file", configFile), Map.of());
+        return inFile.apply(read(List.of("--config-file", configFile)));
+    }
+
+    private static ServerConfig read(List<String> flags) throws ConfigException {
+        Outcome outcome = CommandLine.read(flags, Map.of());
         if (outcome instanceof Outcome.Start start) {
-            return inFile.apply(start.config());
+            return start.config();
         }
         throw new ConfigException(((Outcome.Exit) outcome).reason());
     }

@@ -31,6 +31,9 @@ public final class EntryFields {
     /** A varint: the applied index at which the caller's login was checked. Only the leader reads it. */
     public static final int LOGIN_CHECKED_AT = 30_007;
 
+    /** Two varints: the provisional revision of a restored cluster, and the one to which it rises. */
+    public static final int REVISION_RAISE = 30_008;
+
     private EntryFields() {}
 
     /** Adds an empty field. */
@@ -48,7 +51,8 @@ public final class EntryFields {
 
     /** Whether etcd would stop at this entry, or give it another effect. */
     public static boolean isOnlyForCairn(Entry entry) {
-        return has(entry, number -> number == REPLACING_GRANT || QuotaEntry.isField(number));
+        return has(
+                entry, number -> number == REPLACING_GRANT || number == REVISION_RAISE || QuotaEntry.isField(number));
     }
 
     /** Whether this is a grant that does not name its rule. */

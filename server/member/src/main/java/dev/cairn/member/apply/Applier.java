@@ -15,6 +15,7 @@ import dev.cairn.member.api.Revocation;
 import dev.cairn.member.api.V2Entry;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.EntrySettings;
+import dev.cairn.member.restore.RevisionRaise;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.StoreResponse;
@@ -319,6 +320,9 @@ public final class Applier {
         }
         if (QuotaEntry.addsExemptions(request)) {
             store.quotas().addExemptions(store);
+            return NoArguments.getDefaultInstance();
+        }
+        if (RevisionRaise.apply(request, store)) {
             return NoArguments.getDefaultInstance();
         }
         if (request.getUnknownFields().hasField(V2_REQUEST_FIELD)) {

@@ -331,6 +331,12 @@ public final class HistoryGuard {
         return GrantRule.REPLACING;
     }
 
+    public boolean hasPeerOfEarlierBuild() {
+        synchronized (lock) {
+            return !peers.values().stream().allMatch(PeerHistory::marksGrants);
+        }
+    }
+
     /** While this is set, the member helps to elect nobody, itself included. */
     void withholdVotes(boolean withholds) {
         withholdsVotes = withholds;

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 
 /**
  * Makes {@code --force-new-cluster} act once. A file beside the log exists if the last start had the flag, and the flag
- * acts only if that file is missing. Used by the thread that starts the member.
+ * acts only if that file is missing. Used by the thread that starts the member, and later by {@link ForceRearming}.
  *
  * @param log the directory of the log
  */

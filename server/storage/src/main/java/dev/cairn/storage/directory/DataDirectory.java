@@ -78,7 +78,7 @@ public final class DataDirectory implements AutoCloseable {
             DataDirectory directory = new DataDirectory(member, walDir, file, await(file, member));
             if (Files.exists(member.resolve(RECOVERING))) {
                 directory.close();
-                throw new StartException("a recovery of the data directory was interrupted; finish it with"
+                throw new StartException("a recovery or restore of the data directory was interrupted; finish it with"
                         + " 'etcdutl recover --yes " + dataDir + "'; see " + Runbook.LOST_QUORUM.link());
             }
             return directory;

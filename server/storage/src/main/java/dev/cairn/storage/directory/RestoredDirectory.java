@@ -23,6 +23,7 @@ import dev.cairn.wal.WalOptions;
 import dev.cairn.wal.WalWriter;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -30,10 +31,14 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates a data directory from a snapshot, in etcd's layout. etcd can start on it, and so can this server, which
@@ -45,6 +50,7 @@ import java.util.stream.Stream;
  * server refuses a directory without its log, whereas a log without its database would look like a new cluster.
  */
 public final class RestoredDirectory {
+    private static final Logger LOG = LoggerFactory.getLogger(RestoredDirectory.class);
     private static final String MEMBER = "member";
     private static final String UNFINISHED = ".restoring";
     private static final String LOST_AND_FOUND = "lost+found";
@@ -212,6 +218,7 @@ public final class RestoredDirectory {
     private long make(
             Path unfinished, Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
             throws IOException {
+        long begunNanos = System.nanoTime();
         removeContent(unfinished);
         Path snap = unfinished.resolve("snap");
         Directories.createPrivate(snap);
@@ -221,14 +228,17 @@ public final class RestoredDirectory {
         Path scratch = unfinished.resolve("scratch");
         Directories.createPrivate(scratch);
         long bytes;
+        Duration leaseWait;
         try (content) {
-            TableSource opened = content.open(scratch);
+            var opened = new RestoreNote.Removal(content.open(scratch));
             bytes = DatabaseWriter.write(
                     new SnapshotRestore(members, index, term, content.revisionBump(revisionBump)).restored(opened),
                     snap.resolve("db"),
                     progress);
+            leaseWait = opened.note().map(RestoreNote::leaseWait).orElse(Duration.ZERO);
         }
         Directories.deleteTree(scratch);
+        awaitLeaseHolders(leaseWait, begunNanos);
 
         Cluster.View view = new Cluster.View(members, Set.of(), null, null);
         ConfState confState = ConfStateFormat.confState(view);
@@ -260,6 +270,23 @@ public final class RestoredDirectory {
             Directories.syncParent(elsewhere.get());
         }
         return bytes;
+    }
+
+    /** Until then, no server can start on the files, and give a lock to a second holder. */
+    private static void awaitLeaseHolders(Duration wait, long sinceNanos) throws InterruptedIOException {
+        if (wait.isZero()) {
+            return;
+        }
+        LOG.atInfo()
+                .setMessage("waiting until the holders of the lost leases have noticed their loss")
+                .addKeyValue("seconds", wait.toSeconds())
+                .log();
+        try {
+            TimeUnit.NANOSECONDS.sleep(sinceNanos + wait.toNanos() - System.nanoTime());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for the holders of lost leases");
+        }
     }
 
     private static Path unfinished(Path directory) {

@@ -5,32 +5,36 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
+import dev.cairn.files.FileOwner;
 import dev.cairn.files.RegularFiles;
+import dev.cairn.member.api.StartException;
 import dev.cairn.storage.directory.DataDirectory;
+import dev.cairn.storage.directory.RestoredCluster;
+import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the files of a member by new ones, and keeps the old. Confined to the thread that holds the member's lock.
+ * Replaces the files of a member by those of a new cluster, and keeps the old. Every command that does so uses this class.
+ * Confined to the thread that holds the member's lock.
  *
  * <pre>
  * &lt;data-dir&gt;/member/
- *     recovering                        the commit record: the name of the next directory, and the path of the log
- *     before-recover-&lt;time&gt;/member/     the old files, as a data directory
+ *     recover.tmp/                      the new files while they are written
  *     recovered/                        the new files, until they are in place
  *         old/                          collects the old files; renamed when it has them all
+ *     recovering                        the commit record: the name for the old files, and the path of the log
+ *     before-recover-&lt;time&gt;/member/     the old files after a recovery, as a data directory
+ * &lt;data-dir&gt;/old-&lt;n&gt;/member/            the old files after a restore; a separate log goes to &lt;wal-dir&gt;.old-&lt;n&gt;
  * </pre>
  *
  * <p>A separate log is exchanged in the same way within its own directory. Neither directory is renamed: it may be a
@@ -40,8 +44,10 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Crash.</b> Before the commit record exists, a server finds the old files. While it exists, no server starts,
  * and {@link #finish} continues from any step.
  */
-public final class FileExchange {
+public final class FileExchange implements AutoCloseable {
     private static final String SET_ASIDE = "before-recover-";
+    private static final String OUTSIDE = "old-";
+    private static final String WORK = "recover.tmp";
     private static final String STAGED = "recovered";
     private static final String OLD = "old";
     private static final String LOCK = "lock";
@@ -64,10 +70,24 @@ public final class FileExchange {
         this.setAside = setAside;
     }
 
-    static FileExchange create(Path dataDir, Path wal) {
+    /** An exchange that keeps the old files within {@code member}, which may be a mount point. */
+    static FileExchange ofRecovery(Path dataDir, Path wal) {
+        return create(dataDir, wal, SET_ASIDE + TIME.format(Instant.now()));
+    }
+
+    /** An exchange that keeps the old files in {@code old-N}. Neither directory may be a mount point. */
+    public static FileExchange ofRestore(Path dataDir, Path wal, int number) {
+        return create(dataDir, wal, OUTSIDE + number);
+    }
+
+    private static FileExchange create(Path dataDir, Path wal, String setAside) {
         Path log = wal.toAbsolutePath().normalize();
-        return new FileExchange(
-                member(dataDir), log, Directories.isMountPoint(log), SET_ASIDE + TIME.format(Instant.now()));
+        return new FileExchange(member(dataDir), log, Directories.isMountPoint(log), setAside);
+    }
+
+    /** Whether this name in {@code member} is that of new files which no exchange has committed to. */
+    public static boolean isUncommitted(String name) {
+        return List.of(WORK, STAGED, DataDirectory.RECOVERING + ".tmp").contains(name);
     }
 
     /** The exchange that was committed in this data directory and not finished; empty if there is none. */
@@ -78,7 +98,8 @@ public final class FileExchange {
             return Optional.empty();
         }
         List<String> lines = Files.readAllLines(record);
-        if (lines.size() != 2 || !lines.get(0).startsWith(SET_ASIDE)) {
+        if (lines.size() != 2
+                || !(lines.get(0).startsWith(SET_ASIDE) || lines.get(0).matches(OUTSIDE + "\\d+"))) {
             throw new IOException(record + " is damaged");
         }
         Path log = member.resolve(lines.get(1));
@@ -89,8 +110,36 @@ public final class FileExchange {
         return dataDir.toAbsolutePath().normalize().resolve("member");
     }
 
+    /** Writes the new files. The old files are not touched yet. */
+    public void write(
+            RestoredDirectory.Source content, RestoredCluster cluster, long revisionBump, WorkProgress progress)
+            throws IOException, StartException {
+        DataDirectory.refuseMountPoints(member.resolve("lmdb"), member.resolve("snap"));
+        close();
+        RestoredDirectory.at(member.resolve(WORK), Optional.empty()).write(content, cluster, revisionBump, progress);
+    }
+
+    /** The log that was written, for further files. */
+    Path newLog() {
+        return member.resolve(WORK).resolve("member/wal");
+    }
+
+    /** Puts the files that were written in the place of the old ones. Returns the directories with the old files. */
+    public List<Path> install(WorkProgress progress) throws IOException {
+        stage(member.resolve(WORK).resolve("member"));
+        close();
+        commit();
+        return finish(progress);
+    }
+
+    /** Deletes the files that were written and not installed. */
+    @Override
+    public void close() throws IOException {
+        Directories.deleteTree(member.resolve(WORK));
+    }
+
     /** Moves the files of a restored member next to those that they replace. */
-    void stage(Path restored) throws IOException {
+    private void stage(Path restored) throws IOException {
         Path staged = createStage(member);
         FailPoint.RECOVER_BEFORE_STAGE.hit();
         Files.move(restored.resolve("snap"), staged.resolve("snap"), ATOMIC_MOVE);
@@ -103,14 +152,13 @@ public final class FileExchange {
                 // A copy, because the log may be on another disk.
                 RegularFiles.sync(Files.copy(file, stagedLog.resolve(file.getFileName())));
             }
-            handOver(stagedLog);
+            handOver(wal);
             Directories.sync(stagedLog);
             Directories.sync(wal);
         } else {
             Files.move(restored.resolve("wal"), staged.resolve("wal"), ATOMIC_MOVE);
         }
-        handOver(staged);
-        handOver(member.resolve(LOCK));
+        handOver(member);
         Directories.sync(staged);
         Directories.sync(member);
     }
@@ -124,20 +172,14 @@ public final class FileExchange {
 
     /** Gives files to the owner of the member, because the tool often runs as root and the server does not. */
     private void handOver(Path root) throws IOException {
-        PosixFileAttributes wanted = Files.readAttributes(member, PosixFileAttributes.class);
-        try (Stream<Path> files = Files.walk(root)) {
-            for (Path file : files.toList()) {
-                PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
-                if (view.getOwner().getName().equals("root") && !view.getOwner().equals(wanted.owner())) {
-                    view.setOwner(wanted.owner());
-                    view.setGroup(wanted.group());
-                }
-            }
+        FileOwner owner = FileOwner.of(member);
+        if (owner != null) {
+            owner.give(root);
         }
     }
 
     /** Decides durably that the staged files replace the old ones. */
-    void commit() throws IOException {
+    private void commit() throws IOException {
         // Relative where possible, so that the directory may be mounted elsewhere for the next attempt.
         Path log = wal.startsWith(member) ? member.relativize(wal) : wal;
         String name = isLogSeparate && wal.equals(member.resolve("wal")) ? log + "/." : log.toString();
@@ -150,17 +192,23 @@ public final class FileExchange {
 
     /** Completes the committed exchange. Returns the directories with the old files. */
     public List<Path> finish(WorkProgress progress) throws IOException {
-        List<Path> kept = new ArrayList<>(List.of(member.resolve(setAside)));
+        boolean inside = setAside.startsWith(SET_ASIDE);
+        Path oldData = inside ? member.resolve(setAside) : member.resolveSibling(setAside);
+        List<Path> kept = new ArrayList<>(List.of(oldData));
         if (isLogSeparate) {
-            if (!Files.exists(wal.resolve(STAGED)) && !Files.exists(wal.resolve(setAside))) {
+            Path oldLog = inside || wal.startsWith(member)
+                    ? wal.resolve(setAside)
+                    : wal.resolveSibling(wal.getFileName() + "." + setAside);
+            if (!Files.exists(wal.resolve(STAGED)) && !Files.exists(oldLog)) {
                 throw new IOException("the new log is missing from " + wal + "; mount its volume, and run this again");
             }
-            kept.add(wal.resolve(setAside));
-            exchange(wal, wal.resolve(setAside), null, progress);
+            kept.add(oldLog);
+            exchange(wal, oldLog, null, progress);
         }
-        Path oldMember = member.resolve(setAside).resolve("member");
-        Directories.createPrivate(member.resolve(setAside));
-        exchange(member, oldMember, isLogSeparate ? wal : null, progress);
+        Directories.createPrivate(oldData);
+        Directories.syncParent(oldData);
+        exchange(member, oldData.resolve("member"), isLogSeparate ? wal : null, progress);
+        handOver(oldData);
         step(progress);
         Files.delete(member.resolve(DataDirectory.RECOVERING));
         Directories.sync(member);
@@ -207,6 +255,7 @@ public final class FileExchange {
     private static boolean stays(Path file) {
         String name = file.getFileName().toString();
         return name.startsWith(SET_ASIDE)
+                || name.startsWith(OUTSIDE)
                 || List.of(LOCK, STAGED, DataDirectory.RECOVERING, LOST_AND_FOUND)
                         .contains(name);
     }

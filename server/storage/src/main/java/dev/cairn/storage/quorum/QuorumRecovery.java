@@ -12,7 +12,6 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.SnapshotMetadata;
-import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.directory.LogTail;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
@@ -20,6 +19,7 @@ import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.install.DatabaseImport;
 import dev.cairn.storage.snapshot.DatabaseExport;
 import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.wal.WalReader;
 import java.io.IOException;
@@ -28,8 +28,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns a data directory into that of the only member of a new cluster. Used once, by the thread that holds its lock.
@@ -38,66 +38,81 @@ import java.util.UUID;
  *   <li>A copy of the store is brought to the end of the log. As with {@code --force-new-cluster}, every entry counts
  *       as committed, because the others may have acknowledged it.
  *   <li>The copy is exported and restored like a snapshot, with new IDs and a bumped revision. Its log gets the
- *       record of the {@link SupersededHistories}.
+ *       record of the {@link SupersededHistories}. If the cluster's backups are newer, they take the place of the copy.
  *   <li>{@link FileExchange} puts the result in the place of the old files, which are only read until then.
  * </ol>
  *
  * <p>Each intermediate file is deleted when the next is complete, so the disk needs room for the data twice.
  */
 public final class QuorumRecovery {
-    private static final String WORK = "recover.tmp";
-
     private final StoppedMember member;
     private final Survivor survivor;
     private final WorkProgress progress;
-    private final Path work;
 
-    /**
-     * @param revision the last revision of the old cluster
-     * @param setAside the directories with the old files
-     */
-    public record Result(MemberIdentity identity, long revision, List<Path> setAside) {}
+    /** The members before and after the entries that the store had not applied. */
+    private final List<Member> members;
+
+    private long revision;
+
+    /** @param setAside the directories with the old files */
+    public record Result(MemberIdentity identity, List<Path> setAside) {}
 
     /** @param survivor the usable result of the member's examination */
     public QuorumRecovery(StoppedMember member, Survivor survivor, WorkProgress progress) {
         this.member = member;
         this.survivor = survivor;
         this.progress = progress;
-        this.work = survivor.dataDir().resolve("member").resolve(WORK);
+        members = new ArrayList<>(survivor.members());
     }
 
-    /** @param revisionBump positive */
-    public Result run(String name, List<String> peerUrls, long revisionBump) throws IOException, StartException {
-        DataDirectory.refuseMountPoints(work.resolveSibling("lmdb"), work.resolveSibling("snap"));
+    /**
+     * @param content {@link #endOfLog}, or newer backups
+     * @param revisionBump positive
+     */
+    public Result run(RestoredDirectory.Source content, String name, List<String> peerUrls, long revisionBump)
+            throws IOException, StartException {
         // IDs are derived from a token. A random one keeps two recoveries of one cluster apart.
         long id = MemberIdentity.memberId(peerUrls, UUID.randomUUID().toString());
         RestoredCluster cluster = new RestoredCluster(
                 new MemberIdentity(MemberIdentity.clusterId(List.of(id)), id),
                 List.of(new Member(id, peerUrls, false, name, List.of())));
-        FileExchange exchange = FileExchange.create(survivor.dataDir(), member.wal());
-        Directories.deleteTree(work);
-        long revision;
-        try {
-            Directories.createPrivate(work);
-            Path database = work.resolve("db");
-            Exported exported = export(database);
-            revision = exported.revision();
-            FailPoint.RECOVER_BEFORE_RESTORE.hit();
-            Path restored = work.resolve("restored");
-            try (DatabaseFile content = DatabaseFile.open(database, false, progress)) {
-                RestoredDirectory.at(restored, Optional.empty()).write(content, cluster, revisionBump, progress);
-            }
-            superseded(exported.members()).storePending(restored.resolve("member/wal"));
-            exchange.stage(restored.resolve("member"));
-        } finally {
-            Directories.deleteTree(work);
+        try (FileExchange exchange = FileExchange.ofRecovery(survivor.dataDir(), member.wal())) {
+            exchange.write(content, cluster, revisionBump, progress);
+            superseded().storePending(exchange.newLog());
+            return new Result(cluster.identity(), exchange.install(progress));
         }
-        exchange.commit();
-        return new Result(cluster.identity(), revision, exchange.finish(progress));
+    }
+
+    /** The state of the survivor after the last entry of its log. */
+    public RestoredDirectory.Source endOfLog() {
+        return new RestoredDirectory.Source() {
+            private @Nullable DatabaseFile opened;
+
+            @Override
+            public TableSource open(Path scratch) throws IOException {
+                Path database = scratch.resolve("db");
+                export(scratch.resolve("copy"), database);
+                FailPoint.RECOVER_BEFORE_RESTORE.hit();
+                opened = DatabaseFile.open(database, false, progress);
+                return opened;
+            }
+
+            @Override
+            public void close() throws IOException {
+                if (opened != null) {
+                    opened.close();
+                }
+            }
+        };
+    }
+
+    /** The last revision of {@link #endOfLog}, once it has been used. */
+    public long revision() {
+        return revision;
     }
 
     /** The old cluster, and those that it has superseded. The IDs beside a damaged log are still of use. */
-    private SupersededHistories superseded(List<Member> members) throws IOException {
+    private SupersededHistories superseded() throws IOException {
         Survivor.Log log = survivor.log();
         return SupersededHistories.load(member.wal())
                 .and(
@@ -108,14 +123,8 @@ public final class QuorumRecovery {
                         members);
     }
 
-    /** @param members the members before and after the entries that the store had not applied */
-    private record Exported(long revision, List<Member> members) {}
-
     /** Writes the state at the end of the log as a snapshot file. */
-    private Exported export(Path database) throws IOException {
-        Path copy = work.resolve("copy");
-        long revision;
-        List<Member> members = new ArrayList<>(survivor.members());
+    private void export(Path copy, Path database) throws IOException {
         try (MvccStore store = openCopy(copy)) {
             FailPoint.RECOVER_BEFORE_REPLAY.hit();
             if (survivor.log() != null) {
@@ -138,7 +147,6 @@ public final class QuorumRecovery {
             members.addAll(new Cluster(new MemberIdentity(0, 0), store).view().members());
         }
         Directories.deleteTree(copy);
-        return new Exported(revision, members);
     }
 
     private MvccStore openCopy(Path lmdb) throws IOException {

@@ -1,4 +1,4 @@
-package dev.cairn.storage.snapshot;
+package dev.cairn.member.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,28 +28,17 @@ class RevisionBumpTest {
 
     @ParameterizedTest
     @ValueSource(longs = {7, RESTORED, AHEAD})
-    void shouldGiveSeveralMembersOneRevisionForTheWholeDay(long known) throws IOException {
-        long first = RevisionBump.ofSeveral(known, DATED, DATED.plusSeconds(1), "a");
-        assertThat(first).isGreaterThan(known + RevisionBump.MARGIN);
-        assertThat(RevisionBump.ofSeveral(known + 9, DATED.plusSeconds(9), DATED.plus(Duration.ofHours(20)), "a"))
-                .isEqualTo(first);
-        Set<Long> others = new HashSet<>();
-        for (int flags = 0; flags < 100; flags++) {
-            others.add(RevisionBump.ofSeveral(known, DATED, DATED, "flags " + flags));
-            assertThat(RevisionBump.ofSeveral(known, DATED, DATED.plus(Duration.ofHours(21)), "flags " + flags))
-                    .isGreaterThan(first);
-        }
-        assertThat(others).hasSize(100);
+    void shouldGiveSeveralMembersOneRevisionDespiteALateUpload(long known) throws IOException {
+        assertThat(RevisionBump.ofSeveral(known))
+                .isGreaterThan(known + RevisionBump.MARGIN)
+                .isEqualTo(RevisionBump.ofSeveral(known + 9));
     }
 
-    @Test
-    void shouldKeepSeveralMembersBelowTheClockAndTheNextDay() throws IOException {
-        for (int flags = 0; flags < 100; flags++) {
-            assertThat(RevisionBump.ofSeveral(7, DATED, DATED, "flags " + flags))
-                    .isGreaterThan(RevisionBump.ofDate(Instant.parse("2026-11-21T21:00:00Z")))
-                    .isLessThan(RESTORED)
-                    .isLessThan(RevisionBump.ofSeveral(7, DATED, DATED.plus(Duration.ofHours(21)), "a"));
-        }
+    @ParameterizedTest
+    @ValueSource(longs = {7, RESTORED, AHEAD})
+    void shouldRiseFromOneRestoreOfASnapshotToTheNext(long revision) throws IOException {
+        assertThat(RevisionBump.ofUndated(revision, DATED.plusSeconds(2)))
+                .isGreaterThanOrEqualTo(RevisionBump.ofUndated(revision, DATED.plusSeconds(1)) + 50_000);
     }
 
     @ParameterizedTest

@@ -1,25 +1,37 @@
-package dev.cairn.etcdutl;
+package dev.cairn.storage.directory;
 
-import dev.cairn.storage.directory.RestoredDirectory;
+import dev.cairn.member.restore.PendingRaise;
+import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.storage.snapshot.NewestRevision;
 import dev.cairn.storage.snapshot.TableSource;
 import java.io.IOException;
 import java.nio.file.Path;
 
 /** A snapshot that is restored above its own revisions. Used once, by one thread. */
-final class RaisedSnapshot implements RestoredDirectory.Source {
+public final class RaisedSnapshot implements RestoredDirectory.Source {
     /** Chooses the revision at which the new cluster begins. */
     @FunctionalInterface
-    interface Start {
+    public interface Start {
         long above(long newest) throws IOException;
     }
 
     private final RestoredDirectory.Source snapshot;
     private final Start start;
+    private final boolean provisional;
     private long revision;
     private long startRevision;
 
-    RaisedSnapshot(RestoredDirectory.Source snapshot, Start start) {
+    public RaisedSnapshot(RestoredDirectory.Source snapshot, Start start) {
+        this(snapshot, start, false);
+    }
+
+    /** For one of several members. All get the same revision, and their first leader raises it by the date. */
+    public static RaisedSnapshot provisional(RestoredDirectory.Source snapshot) {
+        return new RaisedSnapshot(snapshot, newest -> newest + RevisionBump.MARGIN, true);
+    }
+
+    private RaisedSnapshot(RestoredDirectory.Source snapshot, Start start, boolean provisional) {
+        this.provisional = provisional;
         this.snapshot = snapshot;
         this.start = start;
     }
@@ -40,8 +52,15 @@ final class RaisedSnapshot implements RestoredDirectory.Source {
         return startRevision - revision;
     }
 
+    @Override
+    public void addTo(Path log) throws IOException {
+        if (provisional) {
+            PendingRaise.of(startRevision).store(log);
+        }
+    }
+
     /** Only after {@link #open}. */
-    long startRevision() {
+    public long startRevision() {
         return startRevision;
     }
 

@@ -1,12 +1,8 @@
-package dev.cairn.storage.snapshot;
+package dev.cairn.member.restore;
 
-import dev.cairn.crypto.Digests;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 
 /**
  * The revision at which a restored cluster begins. It is above the backups, and it rises with the date, because an
@@ -46,31 +42,22 @@ public final class RevisionBump {
 
     /** Like {@link #ofOne}, for a store or a snapshot, whose date is not known. */
     public static long ofUndated(long revision, Instant now) throws IOException {
-        // Soon after another restore the margin leads above the date. The result then rises at half its pace.
-        return Math.max(ofDate(now), above(revision, Math.max(0, ofDate(now) - revision) / 2));
+        long date = ofDate(now);
+        // Soon after another restore the margin leads above the date. The result then rises at half its pace. If the
+        // revision itself is ahead of the date, the result must still differ from one restore to the next.
+        return Math.max(date, above(revision, date >= revision ? (date - revision) / 2 : date % MARGIN));
     }
 
     /**
-     * The first revision of a cluster with several members. Each computes it alone and at another moment, so only the
-     * day counts, in UTC. The restores of one day are spread over the {@link #MARGIN} before its start.
+     * The revision to which each of several members is restored, before their leader raises it. It does not depend on
+     * the time, and is rounded up, so that a late upload of the old cluster rarely changes it.
      *
-     * @param restore tells this restore from others of the same day; the same for all members
+     * @param known the highest revision of the snapshot, or of any backup
      */
-    public static long ofSeveral(long known, Instant dated, Instant now, String restore) throws IOException {
-        Instant today = now.truncatedTo(ChronoUnit.DAYS);
-        long days = elapsed(dated.truncatedTo(ChronoUnit.DAYS), today).toDays();
-        long lowest = Math.max(ofDate(today) - MARGIN, aboveBackups(known, days * 2 * MARGIN));
-        byte[] digest = Digests.sha256().digest(restore.getBytes(StandardCharsets.UTF_8));
-        return lowest + Math.floorMod(ByteBuffer.wrap(digest).getLong(), MARGIN);
+    public static long ofSeveral(long known) throws IOException {
+        return aboveBackups(known, 0);
     }
 
-    /** What to add to the newest revision of a snapshot that is restored at this date. Reads the content. */
-    public static long byDate(TableSource snapshot, Instant now) throws IOException {
-        long newest = NewestRevision.of(snapshot).revision();
-        return ofUndated(newest, now) - newest;
-    }
-
-    /** Rounds up, so that a late upload of the old cluster rarely changes the result. */
     private static long aboveBackups(long known, long extra) throws IOException {
         return above(known, MARGIN - known % MARGIN + extra);
     }
