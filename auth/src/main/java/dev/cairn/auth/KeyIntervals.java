@@ -48,7 +48,8 @@ final class KeyIntervals {
     /** Whether the set contains the entire range. For a range without keys, {@link PermissionTree} decides. */
     boolean covers(KeyRange range) {
         if (range.isEmpty()) {
-            return tree.get().coversReversed(range.start(), Objects.requireNonNull(range.end()));
+            return Objects.requireNonNull(tree.get())
+                    .coversReversed(range.start(), Objects.requireNonNull(range.end()));
         }
         KeyRange interval = intervalOf(range.start());
         if (interval == null) {

@@ -121,8 +121,10 @@ final class LeaseHolder {
                 member.keepAlive().send(UNKNOWN_LEASE, Conversions.unheard(), () -> {});
             }
             SimProcess leader = simulation.anyLeader();
-            boolean inTime = leader != null && isLive(leader) && leader.status.term() == member.status.term();
-            Runnable onDropped = inTime ? ledger.sent(lease, member, leader) : () -> {};
+
+            Runnable onDropped = leader != null && isLive(leader) && leader.status.term() == member.status.term()
+                    ? ledger.sent(lease, member, leader)
+                    : () -> {};
             member.keepAlive()
                     .send(lease, Completion.of(ttl -> answered(member, ttl, sentAt), error -> failed()), onDropped);
             if (random.nextInt(100) < simulation.options().workload().movePercent() / 4) {

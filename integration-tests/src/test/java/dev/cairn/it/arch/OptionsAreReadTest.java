@@ -37,8 +37,8 @@ class OptionsAreReadTest {
             .withImportOption(location -> !location.matches(BELOW))
             .importPackages("dev.cairn");
 
-    /** The command line acts on the first two. The logger has one valid value. */
-    private static final Set<String> HANDLED_WHILE_PARSING = Set.of("CONFIG_FILE", "VERSION", "LOGGER");
+    /** The command line acts on the first. The logger has one valid value. */
+    private static final Set<String> HANDLED_WHILE_PARSING = Set.of("VERSION", "LOGGER");
 
     @Test
     void shouldReadEveryOptionOrDeclareThatItHasNoEffect() throws ReflectiveOperationException {

@@ -107,9 +107,13 @@ final class SoakCluster implements AutoCloseable {
                 .map(member -> member.getPeerURLs(0))
                 .map(url -> (url.equals(etcd().peerUrl()) ? "etcd" : "m" + url.hashCode()) + "=" + url)
                 .collect(Collectors.joining(","));
-        etcd().kill();
-        String failure = etcd().withoutData()
-                .withFlags(
+        if (etcd().isRunning()) {
+            etcd().kill();
+        }
+        if (Files.exists(etcd().dataDirectory())) {
+            etcd().withoutData();
+        }
+        String failure = etcd().withFlags(
                         "--name=etcd",
                         "--initial-cluster-state=existing",
                         "--max-learners=3",
