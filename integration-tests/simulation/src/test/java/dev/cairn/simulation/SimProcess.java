@@ -161,7 +161,7 @@ final class SimProcess {
 
     /** Runs after each round of the Raft loop. */
     private int observe(long now) {
-        if (status.leader() == 0 || isOverdue()) {
+        if (status.lastLeader() == 0 || isOverdue()) {
             lastOutOfTouchAt = world.scheduler().now();
         }
         lastRoundAt = world.scheduler().now();
@@ -174,7 +174,7 @@ final class SimProcess {
         return world.scheduler().now() - lastRoundAt > Options.ELECTION_NANOS / 4;
     }
 
-    /** Whether it has run, known the leader of this term, and got its calls through, ever since the given time. */
+    /** Whether it has run, known who has led last, and got its calls through, ever since the given time. */
     boolean isInTouch(long term, long since) {
         return isAlive()
                 && status.term() == term

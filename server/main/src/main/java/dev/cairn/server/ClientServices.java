@@ -75,7 +75,8 @@ final class ClientServices {
         access = core.accessControl().access();
         this.stall = stall;
         reconfiguration = newReconfiguration();
-        leaderWatch = new LeaderWatch(replication.status(), () -> stall.get() != null);
+        leaderWatch = new LeaderWatch(
+                replication.status(), () -> stall.get() != null, core.leases().held()::refused);
         learners = new LearnerInterceptor(replication.status(), resources.config.replica());
         interceptors = newInterceptors(clients);
         own = newServices(

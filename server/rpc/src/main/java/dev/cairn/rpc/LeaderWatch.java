@@ -23,18 +23,27 @@ public final class LeaderWatch {
 
     private final MemberStatus status;
     private final BooleanSupplier stalled;
+    private final Runnable onRenewalsRefused;
     private final CuttableStreams streams = new CuttableStreams();
     private final CuttableStreams renewals = new CuttableStreams();
     private int checksWithoutLeader;
 
-    public LeaderWatch(MemberStatus status, BooleanSupplier stalled) {
+    public LeaderWatch(MemberStatus status, BooleanSupplier stalled, Runnable onRenewalsRefused) {
+        this.onRenewalsRefused = onRenewalsRefused;
         this.status = status;
         this.stalled = stalled;
     }
 
     /** Whether a call that requires a leader may begin. */
     boolean admits(ServerCall<?, ?> call) {
-        return status.hasLeader() && (renews(call) || !stalled.getAsBoolean());
+        boolean hasLeader = status.hasLeader();
+        if (!renews(call)) {
+            return hasLeader && !stalled.getAsBoolean();
+        }
+        if (!hasLeader) {
+            onRenewalsRefused.run();
+        }
+        return hasLeader;
     }
 
     private static boolean renews(ServerCall<?, ?> call) {
@@ -47,7 +56,8 @@ public final class LeaderWatch {
     public void check() {
         checksWithoutLeader = status.hasLeader() ? 0 : checksWithoutLeader + 1;
         boolean leaderless = checksWithoutLeader >= CHECKS_WITHOUT_LEADER;
-        if (leaderless) {
+        if (leaderless && renewals.size() > 0) {
+            onRenewalsRefused.run();
             renewals.cutAll(EtcdError.NO_LEADER.status());
         }
         if (leaderless || stalled.getAsBoolean()) {

@@ -32,7 +32,8 @@ class LimitsTest {
     private final FakeStatus status = new FakeStatus();
     private final Metrics metrics = new Metrics();
     private boolean stalled;
-    private final LeaderWatch watch = new LeaderWatch(status, () -> stalled);
+    private int refusedRenewals;
+    private final LeaderWatch watch = new LeaderWatch(status, () -> stalled, () -> refusedRenewals++);
     private final ClientMetadata interceptor = new ClientMetadata(watch, metrics.server.clientRequestsTotal);
 
     private static final MethodDescriptor.Marshaller<String> TEXT = new MethodDescriptor.Marshaller<>() {
@@ -145,6 +146,23 @@ class LimitsTest {
 
         assertThat(open.status).isNull();
         assertThat(start(new RecordedCall<>(method), "hasleader", "true").call).isNotNull();
+        assertThat(refusedRenewals).isZero();
+    }
+
+    @Test
+    void shouldReportTheRenewalsThatItCutsOrRefuses() {
+        MethodDescriptor<String, String> method =
+                LeaseGrpc.getLeaseKeepAliveMethod().toBuilder(TEXT, TEXT).build();
+        start(new RecordedCall<>(method), "hasleader", "true");
+        status.leader = 0;
+        for (int i = 0; i < 10; i++) {
+            watch.check();
+        }
+        start(call(MethodDescriptor.MethodType.BIDI_STREAMING), "hasleader", "true");
+        assertThat(refusedRenewals).isOne();
+
+        start(new RecordedCall<>(method), "hasleader", "true");
+        assertThat(refusedRenewals).isEqualTo(2);
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.cairn.member.Replication;
 import dev.cairn.member.api.Completion;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
+import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -35,15 +36,19 @@ public final class ForwardedLeases implements LeaderLessor {
     private final LeaseRenewals renewals;
     private final LeaderRequests requests;
 
-    /** Apart from the other requests, because a report must not wait behind the renewals that it is about. */
+    /**
+     * Apart from the other requests, because a report must not wait behind the renewals that it is about. A member that
+     * has lost its leader reports to the last one, which may lead on, and only have been late with its heartbeats.
+     */
     private final LeaderRequests reports;
 
     /** @param lessor this member's own, used if it becomes the leader in the meantime */
     public ForwardedLeases(Replication replication, Lessor lessor, LeaseRenewals renewals, PeerCalls calls) {
         this.lessor = lessor;
         this.renewals = renewals;
-        requests = new LeaderRequests(replication.cluster(), replication.status(), calls, replication.requestTimeout());
-        reports = new LeaderRequests(replication.cluster(), replication.status(), calls, REPORT_LIMIT);
+        StatusBoard status = replication.status();
+        requests = new LeaderRequests(replication.cluster(), status::leader, calls, replication.requestTimeout());
+        reports = new LeaderRequests(replication.cluster(), status::lastLeader, calls, REPORT_LIMIT);
     }
 
     @Override

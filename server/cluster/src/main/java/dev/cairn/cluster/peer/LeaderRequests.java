@@ -3,7 +3,6 @@ package dev.cairn.cluster.peer;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.peers.PeerClient;
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,16 +21,19 @@ import org.jspecify.annotations.Nullable;
  * leader that is frozen or cut off neither answers nor closes the connection. Thread-safe; never blocks.
  *
  * <p>Each request in flight takes a connection. The others wait in the order of their arrival. Their callers bound
- * their number.
+ * their number. While some wait, each round trip adds one place in flight. Hundreds of TLS handshakes at once would take
+ * seconds of the event loops that also carry the heartbeats.
  */
 final class LeaderRequests {
     private static final Duration RETRY = Duration.ofMillis(50);
+
+    private static final int IN_FLIGHT_MIN = 16;
 
     /** Below the limit of {@link PeerClient}, which has other users too. */
     private static final int IN_FLIGHT_MAX = 224;
 
     private final Cluster cluster;
-    private final MemberStatus status;
+    private final LongSupplier knownLeader;
     private final PeerCalls calls;
     private final Duration timeout;
     private final Object lock = new Object();
@@ -41,12 +44,17 @@ final class LeaderRequests {
     @GuardedBy("lock")
     private int inFlight;
 
+    /** How many requests may be in flight. The fraction counts the replies towards the next place. */
+    @GuardedBy("lock")
+    private double places = IN_FLIGHT_MIN;
+
     /** Keeps a run of requests that end at once from nesting. */
     private final Executor successors = MoreExecutors.newSequentialExecutor(Runnable::run);
 
-    LeaderRequests(Cluster cluster, MemberStatus status, PeerCalls calls, Duration timeout) {
+    /** @param knownLeader the ID of the member to send to; 0 for none */
+    LeaderRequests(Cluster cluster, LongSupplier knownLeader, PeerCalls calls, Duration timeout) {
         this.cluster = cluster;
-        this.status = status;
+        this.knownLeader = knownLeader;
         this.calls = calls;
         this.timeout = timeout;
     }
@@ -77,7 +85,7 @@ final class LeaderRequests {
 
         void send() {
             synchronized (lock) {
-                if (inFlight == IN_FLIGHT_MAX) {
+                if (inFlight >= (int) places) {
                     waiting.add(this);
                     return;
                 }
@@ -88,7 +96,7 @@ final class LeaderRequests {
 
         /** Runs with one of the places in flight, and passes it on when the attempt has ended. */
         private void attempt() {
-            long leader = status.leader();
+            long leader = knownLeader.getAsLong();
             Runnable local = leader == cluster.localId() ? localService() : null;
             if (calls.clock().nanos() - deadlineNanos >= 0 || completion.isAbandoned()) {
                 passOn();
@@ -117,6 +125,9 @@ final class LeaderRequests {
             CompletableFuture<PeerClient.Reply> exchange = calls.post(url, path, headers, body, left);
             cancelWhenUseless(leader.id(), exchange);
             exchange.whenComplete((reply, failure) -> {
+                if (reply != null) {
+                    widen();
+                }
                 boolean ended = true;
                 try {
                     ended = onReply(url, reply);
@@ -132,7 +143,7 @@ final class LeaderRequests {
         }
 
         private void cancelWhenUseless(long leader, CompletableFuture<?> reply) {
-            long current = status.leader();
+            long current = knownLeader.getAsLong();
             if ((current != 0 && current != leader) || completion.isAbandoned()) {
                 reply.cancel(false);
             } else if (!reply.isDone()) {
@@ -141,12 +152,28 @@ final class LeaderRequests {
         }
     }
 
+    private void widen() {
+        Request next;
+        synchronized (lock) {
+            if (waiting.isEmpty()) {
+                return;
+            }
+            places = Math.min(IN_FLIGHT_MAX, places + 1 / places);
+            if (inFlight >= (int) places) {
+                return;
+            }
+            inFlight++;
+            next = waiting.remove();
+        }
+        successors.execute(next::attempt);
+    }
+
     private void passOn() {
         Request next;
         synchronized (lock) {
             next = waiting.poll();
             if (next == null) {
-                inFlight--;
+                places = --inFlight == 0 ? IN_FLIGHT_MIN : places;
                 return;
             }
         }

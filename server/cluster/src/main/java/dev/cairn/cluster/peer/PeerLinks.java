@@ -142,8 +142,8 @@ public final class PeerLinks implements AutoCloseable {
 
     /** Promotes learners through the leader. */
     public Promotion promotion(Replication replication) {
-        return new ForwardedPromotion(
-                new LeaderRequests(replication.cluster(), replication.status(), calls(), replication.requestTimeout()));
+        return new ForwardedPromotion(new LeaderRequests(
+                replication.cluster(), replication.status()::leader, calls(), replication.requestTimeout()));
     }
 
     private PeerCalls calls() {

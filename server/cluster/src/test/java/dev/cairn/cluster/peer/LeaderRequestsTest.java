@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
@@ -19,12 +19,17 @@ import dev.cairn.transport.net.HttpListeners;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,18 +41,6 @@ import org.junit.jupiter.api.Timeout;
 class LeaderRequestsTest {
     private static final long LEADER = 2;
 
-    private record Follower(long leader, long term, long committedIndex, long appliedIndex) implements MemberStatus {
-        @Override
-        public boolean isLearner() {
-            return false;
-        }
-
-        @Override
-        public boolean isLeader() {
-            return false;
-        }
-    }
-
     private record Arrival(CompletableFuture<HttpResponse> response, CompletableFuture<Void> lost) {}
 
     private final EventLoops loops = EventLoops.open();
@@ -57,7 +50,7 @@ class LeaderRequestsTest {
     private final BlockingQueue<Arrival> arrivals = new LinkedBlockingQueue<>();
     private final LeaderRequests requests = new LeaderRequests(
             cluster,
-            new Follower(LEADER, 1, 1, 1),
+            () -> LEADER,
             PeerCalls.over(PeerClients.plain(loops), loops.group(), Runnable::run),
             Duration.ofHours(1));
 
@@ -113,11 +106,61 @@ class LeaderRequestsTest {
         assertThat(outcome.get()).isEqualTo("served");
     }
 
+    @Test
+    void shouldAddOneConnectionForEachRoundTripOfABurst() {
+        Queue<CompletableFuture<PeerClient.Reply>> posts = new ArrayDeque<>();
+        LeaderRequests burst = new LeaderRequests(cluster, () -> LEADER, new HeldCalls(posts), Duration.ofHours(1));
+        List<CompletableFuture<String>> outcomes =
+                Stream.generate(() -> forward(burst)).limit(30_000).toList();
+        List<Integer> inFlight = new ArrayList<>();
+        while (!posts.isEmpty()) {
+            inFlight.add(posts.size());
+            for (int i = inFlight.getLast(); i > 0; i--) {
+                posts.remove().complete(new PeerClient.Reply(200, Map.of(), new byte[0]));
+            }
+        }
+
+        assertThat(outcomes).allMatch(CompletableFuture::isDone);
+        assertThat(inFlight.getFirst()).isEqualTo(16);
+        assertThat(inFlight.get(100)).isBetween(110, 116);
+        assertThat(Collections.max(inFlight)).isEqualTo(224);
+
+        for (int i = 0; i < 100; i++) {
+            var unused = forward(burst);
+        }
+        assertThat(posts)
+                .as("after a pause, in which connections may have closed")
+                .hasSize(16);
+    }
+
+    /** Calls that the test completes, while the time stands still. */
+    private record HeldCalls(Queue<CompletableFuture<PeerClient.Reply>> posts) implements PeerCalls {
+        @Override
+        public CompletableFuture<PeerClient.Reply> post(
+                String url, String path, Map<String, String> headers, byte[] body, Duration limit) {
+            CompletableFuture<PeerClient.Reply> reply = new CompletableFuture<>();
+            posts.add(reply);
+            return reply;
+        }
+
+        @Override
+        public void schedule(Duration delay, Runnable task) {}
+
+        @Override
+        public NanoClock clock() {
+            return () -> 0;
+        }
+    }
+
     private CompletableFuture<String> forward() {
+        return forward(requests);
+    }
+
+    private CompletableFuture<String> forward(LeaderRequests through) {
         CompletableFuture<String> outcome = new CompletableFuture<>();
         Completion<String> completion =
                 Completion.of(outcome::complete, error -> outcome.complete(error.name()), () -> clientHasLeft);
-        requests.new Request("/", Map.of(), new byte[0], completion) {
+        through.new Request("/", Map.of(), new byte[0], completion) {
             @Override
             boolean onReply(String url, PeerClient.@Nullable Reply reply) {
                 if (reply == null || reply.status() != 200) {

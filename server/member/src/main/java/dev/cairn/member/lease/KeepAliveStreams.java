@@ -188,10 +188,7 @@ public final class KeepAliveStreams {
 
         private void begin(Turn turn) {
             Completion<Long> outcome = Completion.of(ttlSeconds -> end(turn, ttlSeconds, null), error -> {
-                // The next leader gives each lease its TTL anyway.
-                if (error != EtcdError.NO_LEADER) {
-                    held.refused();
-                }
+                held.refused();
                 end(turn, 0, error);
             });
             local.renew(turn.lease, outcome.after(renewal -> {

@@ -19,7 +19,7 @@ public final class StatusBoard implements MemberStatus {
     private volatile boolean alone = true;
     private final LongSupplier appliedIndex;
     private volatile long leaderSinceNanos;
-    private volatile boolean hasHadLeader;
+    private volatile long lastLeader;
     private volatile long confirmedNanos;
     private final long memberId;
     private final NanoClock clock;
@@ -97,7 +97,7 @@ public final class StatusBoard implements MemberStatus {
     void leader(long id) {
         if (id != 0 && id != leader) {
             leaderSinceNanos = clock.nanos();
-            hasHadLeader = true;
+            lastLeader = id;
         }
         leader = id;
     }
@@ -108,7 +108,12 @@ public final class StatusBoard implements MemberStatus {
     }
 
     public boolean hasHadLeader() {
-        return hasHadLeader;
+        return lastLeader != 0;
+    }
+
+    /** The current leader, or else the one that this member has known last; 0 if there was none. */
+    public long lastLeader() {
+        return lastLeader;
     }
 
     void hardState(long newTerm, long newCommittedIndex) {
