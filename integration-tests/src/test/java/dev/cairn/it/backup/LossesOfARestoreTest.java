@@ -84,7 +84,7 @@ class LossesOfARestoreTest {
     }
 
     /** The members and the revision come from the file. */
-    private String restore() {
+    private Command.Result restore() {
         server.terminate(LIMIT);
         List<String> command = List.of(
                 Programs.ours().resolveSibling("etcdutl").toString(),
@@ -96,10 +96,7 @@ class LossesOfARestoreTest {
                 "ETCD_DATA_DIR", server.dataDirectory().toString(),
                 "ETCD_INITIAL_ADVERTISE_PEER_URLS", server.peerUrl(),
                 "ETCD_BACKUP_DIR", backups.toString());
-        return Command.start(command, settings, directory)
-                .input("")
-                .await(LIMIT)
-                .success();
+        return Command.start(command, settings, directory).input("").await(LIMIT);
     }
 
     /** Makes a copy of a directory while the member is stopped, lets it write on, and puts the copy back. */
@@ -156,7 +153,10 @@ class LossesOfARestoreTest {
         ctl("role grant-permission app readwrite a", "role grant-permission app read b", "auth enable");
         long point = putAndArchive("early", root);
         putAndArchive("mistake", root);
-        ctl(root + " user add newcomer:secret", root + " role grant-permission app readwrite b");
+        ctl(
+                root + " user add newcomer:secret",
+                root + " user add late:secret",
+                root + " role grant-permission app readwrite b");
         putAndArchive("widened", root);
         assertThat(export(point).err()).as("nothing was taken away").contains("loses 2 later revisions");
         Files.delete(directory.resolve("point.db"));
@@ -169,8 +169,14 @@ class LossesOfARestoreTest {
         Files.delete(directory.resolve("point.db"));
 
         export(point, "--users=now", "--first-revision=5000").success();
-        assertThat(restore()).contains("default=" + server.peerUrl(), "as abandoned");
-        server.start();
+        ctl(root + " user delete late");
+        putAndArchive("changed", root);
+        assertThat(restore().err()).contains("after the export:\n  user late was deleted");
+        Files.delete(directory.resolve("point.db"));
+        export(point, "--users=now", "--first-revision=5000").success();
+        assertThat(restore().success()).contains("default=" + server.peerUrl(), "as abandoned");
+        server.withVariables(Map.of("ETCD_FORCE_NEW_CLUSTER", "true")).start();
+        assertThat(server.log()).as("a flag that was left on").contains("ignoring --force-new-cluster");
         assertThat(server.ctl(root, "user", "list").success().lines()).containsExactly("newcomer", "root");
         assertThat(putAndArchive("early", root))
                 .as("no leader raises a chosen revision")
@@ -191,15 +197,16 @@ class LossesOfARestoreTest {
             client.put("lock/long", "", client.grant(900));
             client.put("lock/released", "", client.grant(50));
             client.delete("lock/released", "");
-            client.put("lock/short", "", client.grant(8));
+            client.put("lock/short", "", client.grant(6));
             putAndArchive("late");
-            server.terminate(LIMIT);
             assertThat(export(point).err())
-                    .contains("waits 8 s", "\n  lock/of-old-session, lease", "\n  lock/long, lease", "TTL of 900 s")
+                    .contains("waits 6 s", "\n  lock/of-old-session, lease", "\n  lock/long, lease", "TTL of 900 s")
                     .doesNotContain("lock/short", "lock/released");
+            client.put("lock/after-the-export", "", client.grant(9));
+            putAndArchive("later");
         }
         Stopwatch time = Stopwatch.createStarted();
-        restore();
-        assertThat(time.elapsed()).isGreaterThan(Duration.ofSeconds(8));
+        assertThat(restore().err()).contains("waits 9 s");
+        assertThat(time.elapsed()).isGreaterThan(Duration.ofSeconds(9));
     }
 }

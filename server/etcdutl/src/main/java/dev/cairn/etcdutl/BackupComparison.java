@@ -6,7 +6,6 @@ import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.backup.destination.Branch;
 import dev.cairn.backup.destination.BranchChoice;
-import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.storage.quorum.Survivor;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
@@ -31,13 +30,13 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
     /**
      * The comparison with the place that reaches furthest; empty if none has a full backup of the survivor's cluster.
      *
-     * @param ids those of the survivor's directory
+     * @param bootstrapId that of the survivor; 0 if it knows none, as after a restore that it has not run yet
      * @param terms the term of each timeline that the survivor knows
      */
     static Optional<BackupComparison> of(
             List<BackupSource> places,
             Survivor survivor,
-            DirectoryIds ids,
+            long bootstrapId,
             Map<Long, Long> terms,
             Path scratch,
             WorkProgress progress)
@@ -45,7 +44,7 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
         List<BackupComparison> all = new ArrayList<>();
         for (BackupSource place : places) {
             Optional<BranchChoice> choice = place.openUnlessEmpty(scratch, progress);
-            Optional<Branch> own = choice.isEmpty() ? Optional.empty() : ownBranch(choice.get(), survivor, ids);
+            Optional<Branch> own = choice.isEmpty() ? Optional.empty() : ownBranch(choice.get(), survivor, bootstrapId);
             if (own.isPresent()) {
                 BackupSource.Found found = choice.orElseThrow()
                         .find(
@@ -59,13 +58,12 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
                 .max(Comparator.comparingLong(each -> each.found().point().index()));
     }
 
-    private static Optional<Branch> ownBranch(BranchChoice choice, Survivor survivor, DirectoryIds ids)
+    private static Optional<Branch> ownBranch(BranchChoice choice, Survivor survivor, long bootstrapId)
             throws IOException {
-        String suffix = "-" + BackupDirectory.hex(ids.bootstrapId());
         long revision = Objects.requireNonNull(survivor.content()).revision();
         Map<Boolean, List<Branch>> byOwn = choice.branches().stream()
                 .filter(branch -> !branch.files().fulls().isEmpty())
-                .collect(Collectors.partitioningBy(branch -> branch.directory().endsWith(suffix)));
+                .collect(Collectors.partitioningBy(branch -> isOwn(branch, survivor, bootstrapId)));
         List<Branch> own = Objects.requireNonNull(byOwn.get(true));
         List<Branch> live = own.stream().filter(branch -> !branch.abandoned()).toList();
         if (live.size() > 1) {
@@ -82,6 +80,18 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
                     + " lose; restore that one instead:" + choice.list(later));
         }
         return (live.isEmpty() ? own : live).stream().reduce((_, newer) -> newer);
+    }
+
+    /** Without a bootstrap ID, an abandoned branch with the cluster's ID is that of an earlier restore of the same file. */
+    private static boolean isOwn(Branch branch, Survivor survivor, long bootstrapId) {
+        if (bootstrapId != 0) {
+            return branch.directory().endsWith("-" + BackupDirectory.hex(bootstrapId));
+        }
+        Survivor.Log log = survivor.log();
+        return log != null
+                && !branch.abandoned()
+                && branch.directory()
+                        .startsWith(BackupDirectory.hex(log.identity().clusterId()));
     }
 
     /**

@@ -13,7 +13,6 @@ import dev.cairn.etcdutl.member.MemberSettings;
 import dev.cairn.etcdutl.member.MemberTrim;
 import dev.cairn.etcdutl.member.MembershipSteps;
 import dev.cairn.proto.cairnpb.Diagnosis;
-import dev.cairn.storage.directory.RestoreNote;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
@@ -21,7 +20,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -152,11 +150,8 @@ final class MemberCommand implements Runnable {
             },
             mixinStandardHelpOptions = true)
     void restore(@Mixin MemberRestore restore, @Mixin MemberSettings settings) throws Exception {
-        Optional<OwnBackups> backups = settings.backups().map(OwnBackups::new);
-        Optional<RestoreNote> exported = restore.run(settings, Main.of(spec).timeout(), out(), err());
-        if (backups.isPresent() && exported.isPresent()) {
-            OwnBackups.abandon(backups.get()::openAll, exported.get().branch(), out(), err());
-        }
+        LaterBackups backups = new LaterBackups(settings.backups().map(OwnBackups::new), out(), err());
+        restore.run(settings, backups, Main.of(spec).timeout(), out(), err());
     }
 
     @Override

@@ -66,8 +66,8 @@ final class MemberSeedCommand implements Callable<Integer> {
         Duration limit = patience.limit();
         try (ListedPeers peers = new ListedPeers(config)) {
             BackupPlace place = new BackupPlace(source, keyFile.orElse(null));
-            Seeding.Destination destination = (content, cluster, progress) ->
-                    directory.fill(content, cluster, () -> peers.confirmEmpty(limit, err()), lockLimit, progress);
+            Seeding.Destination destination = (content, cluster, onDecided, progress) -> directory.fill(
+                    content, cluster, () -> peers.confirmEmpty(limit, err()), onDecided, lockLimit, progress);
             if (!peers.awaitEmpty(limit, err())
                     || !new Seeding(config, destination, out(), err()).restore(place, point)) {
                 out().println("Nothing to restore: a peer runs a cluster.");

@@ -88,8 +88,11 @@ record OwnBackups(BackupSettings settings) {
     }
 
     /**
-     * Marks the branch with this timeline as {@code backup choose} would, wherever it is. The new cluster has taken the
-     * place of that one, and of no other. Its files are complete, so a failure only leaves the choice to the operator.
+     * Marks the branch with this timeline as {@code backup choose} would, wherever it is. The new cluster takes the
+     * place of that one, and of no other. A failure only leaves the choice to the operator.
+     *
+     * <p>Call this before the new files are put in place, because the repetition of a killed command only completes
+     * that. If they never are, the branch is still restored by default, and its cluster removes the mark when it runs.
      */
     static void abandon(Places places, long timeline, PrintWriter out, PrintWriter err) {
         try {

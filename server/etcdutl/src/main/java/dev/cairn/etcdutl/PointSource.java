@@ -123,7 +123,13 @@ final class PointSource implements RestoredDirectory.Source {
         tables.put(
                 Table.META,
                 RestoreNote.KEY,
-                new RestoreNote(losses.leaseWait(), result.branch().id(), fixesRevision).encode());
+                new RestoreNote(
+                                losses.leaseWait(),
+                                result.branch().id(),
+                                found.revision(),
+                                users == PointOptions.Users.THEN,
+                                fixesRevision)
+                        .encode());
         // The search has compared the checksum.
         DatabaseFile full = DatabaseFile.open(found.full().file(), true, progress);
         base = full;
@@ -169,7 +175,7 @@ final class PointSource implements RestoredDirectory.Source {
 
     /** Sentences that tell how the result differs from the target, and what it loses. */
     List<String> notes() {
-        return Stream.concat(found().notes().stream(), losses.notes(plan(), users).stream())
+        return Stream.concat(found().notes().stream(), losses.notes(plan().revision(), users).stream())
                 .toList();
     }
 

@@ -169,9 +169,9 @@ final class RecoverCommand implements Callable<Integer> {
         StoppedMember member = locked.get(survivors.indexOf(plan.chosen()));
         DirectoryIds ids = DirectoryIdFile.storedIds(member.wal());
         Map<Long, Long> terms = ids == null ? Map.of() : Timelines.storedTerms(member.wal(), ids.directory());
-        List<BackupSource> places = withoutBackups || ids == null ? List.of() : openBackups();
+        List<BackupSource> places = withoutBackups ? List.of() : openBackups();
         Optional<BackupComparison> compared =
-                ids == null ? Optional.empty() : compare(places, plan.chosen(), ids, terms);
+                compare(places, plan.chosen(), ids == null ? 0 : ids.bootstrapId(), terms);
         boolean missesBackups = places.isEmpty() && !terms.isEmpty() && !withoutBackups;
         report.plan(plan, initialMember, bump, compared);
         if (missesBackups) {
@@ -190,7 +190,6 @@ final class RecoverCommand implements Callable<Integer> {
                             + " or --without-backups",
                     CommandException.FAILURE);
         } else {
-            carryOut(member, plan.chosen(), initialMember, bump, compared, report);
             // A drill has other peer URLs, and leaves the backups to its original.
             if (compared.isPresent()
                     && plan.chosen().members().stream()
@@ -201,6 +200,7 @@ final class RecoverCommand implements Callable<Integer> {
                         spec.commandLine().getOut(),
                         err());
             }
+            carryOut(member, plan.chosen(), initialMember, bump, compared, report);
         }
         report.nextSteps(plan.chosen(), initialMember);
     }
@@ -222,14 +222,14 @@ final class RecoverCommand implements Callable<Integer> {
     }
 
     private Optional<BackupComparison> compare(
-            List<BackupSource> places, Survivor chosen, DirectoryIds ids, Map<Long, Long> terms)
+            List<BackupSource> places, Survivor chosen, long bootstrapId, Map<Long, Long> terms)
             throws CommandException, IOException {
         if (places.isEmpty()) {
             return Optional.empty();
         }
         Path scratch = Files.createTempDirectory("cairn-backup-");
         try (ProgressLine progress = new ProgressLine(err())) {
-            return BackupComparison.of(places, chosen, ids, terms, scratch, progress);
+            return BackupComparison.of(places, chosen, bootstrapId, terms, scratch, progress);
         } catch (IOException e) {
             throw unusableBackups(e);
         } finally {

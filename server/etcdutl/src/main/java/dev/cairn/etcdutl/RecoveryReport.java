@@ -110,7 +110,8 @@ final class RecoveryReport {
             PointInTime newest = newerBackups.get().found().point();
             out.println("  Writes that the cluster has acknowledged after " + newest.time() + ", or after index "
                     + newest.index() + ".");
-            out.println("  If the directory of another member has a higher index, recover that one instead.");
+            out.println(
+                    "  Run 'etcdutl recover DATA_DIR' on each member that is left. Prefer one that has all their writes.");
             out.println();
             return;
         }

@@ -36,13 +36,26 @@ record RestoreLosses(@Nullable PointInTime newest, List<String> access, List<Los
     static RestoreLosses of(
             BranchChoice backups, BackupSource.Found found, Target target, boolean skipHashCheck, WorkProgress progress)
             throws IOException {
-        // The cluster that has replaced an abandoned one has the users of today.
-        Branch today = found.branch().abandoned() && !backups.live().isEmpty()
-                ? backups.live().getLast()
-                : found.branch();
-        if (target instanceof Target.Latest && today.id() == found.branch().id()) {
-            return NONE;
-        }
+        Branch today = successor(backups, found.branch());
+        return target instanceof Target.Latest && today.id() == found.branch().id()
+                ? NONE
+                : until(backups, today, found.point().revision(), found.point().tables(), skipHashCheck, progress);
+    }
+
+    /** The branch with the users and locks of today: this one, or the one that has replaced it. */
+    static Branch successor(BranchChoice backups, Branch branch) {
+        return branch.abandoned() && !backups.live().isEmpty() ? backups.live().getLast() : branch;
+    }
+
+    /** What has happened between a point with this revision and these tables, and the end of a branch. */
+    static RestoreLosses until(
+            BranchChoice backups,
+            Branch today,
+            long revision,
+            Tables then,
+            boolean skipHashCheck,
+            WorkProgress progress)
+            throws IOException {
         PointInTime newest;
         try {
             newest = backups.find(new Target.Latest(Instant.now()), OptionalLong.of(today.id()), skipHashCheck)
@@ -52,8 +65,8 @@ record RestoreLosses(@Nullable PointInTime newest, List<String> access, List<Los
         }
         return new RestoreLosses(
                 newest,
-                WithdrawnAccess.between(found.point().tables(), newest.tables()),
-                LostLease.between(found.point(), newest, progress),
+                WithdrawnAccess.between(then, newest.tables()),
+                LostLease.between(revision, then, newest, progress),
                 "");
     }
 
@@ -82,15 +95,15 @@ record RestoreLosses(@Nullable PointInTime newest, List<String> access, List<Los
     }
 
     /** Sentences for the operator. */
-    List<String> notes(PointInTime point, PointOptions.@Nullable Users users) {
+    List<String> notes(long revision, PointOptions.@Nullable Users users) {
         List<String> notes = new ArrayList<>();
         if (!doubt.isEmpty()) {
             notes.add(
                     "Warning: deleted users may come back, and locks may get a second holder. What followed this point"
                             + " is not known: " + doubt);
         }
-        if (newest != null && newest.revision() > point.revision()) {
-            long count = newest.revision() - point.revision();
+        if (newest != null && newest.revision() > revision) {
+            long count = newest.revision() - revision;
             notes.add("The restore loses "
                     + (count < RevisionBump.MARGIN ? count + " later revisions" : "a later cluster")
                     + ". The backups keep them, up to revision " + newest.revision() + " of " + newest.time() + ".");
@@ -114,7 +127,7 @@ record RestoreLosses(@Nullable PointInTime newest, List<String> access, List<Los
         return notes;
     }
 
-    private static String list(List<String> lines) {
+    static String list(List<String> lines) {
         return lines.stream().limit(LINES_MAX).map(line -> "\n  " + line).collect(Collectors.joining())
                 + (lines.size() > LINES_MAX ? "\n  and " + (lines.size() - LINES_MAX) + " more" : "");
     }

@@ -35,8 +35,9 @@ final class Seeding {
     /** Gives the content to the member. */
     @FunctionalInterface
     interface Destination {
-        /** Returns false if the content is no longer wanted. */
-        boolean fill(RestoredDirectory.Source content, RestoredCluster cluster, WorkProgress progress)
+        /** Returns false if the content is no longer wanted. Otherwise runs the task before a server can see it. */
+        boolean fill(
+                RestoredDirectory.Source content, RestoredCluster cluster, Runnable onDecided, WorkProgress progress)
                 throws IOException, StartException, InterruptedException;
     }
 
@@ -76,7 +77,7 @@ final class Seeding {
             snapshot = new RaisedSnapshot(
                     place.snapshot(/* skipHashCheck= */ false, progress),
                     newest -> Math.max(lowest, RevisionBump.ofUndated(newest, Instant.now())));
-            if (!destination.fill(snapshot, cluster, progress)) {
+            if (!destination.fill(snapshot, cluster, () -> {}, progress)) {
                 return false;
             }
         }
@@ -102,17 +103,19 @@ final class Seeding {
                             : null,
                     progress);
             state.countingLosses(point.users()).checkBranchWith(this::refuseIfSuperseded);
-            if (!destination.fill(state, cluster, progress)) {
+            Runnable abandon = () -> {
+                if (continues) {
+                    OwnBackups.abandon(
+                            own.orElseThrow()::openAll, state.found().branch().id(), out, err);
+                }
+            };
+            if (!destination.fill(state, cluster, abandon, progress)) {
                 return false;
             }
         }
         state.printWarnings(err);
         PointInTime plan = state.plan();
         report("revision " + plan.revision() + " of " + plan.time() + " from " + place.text(), first);
-        if (continues) {
-            OwnBackups.abandon(
-                    own.orElseThrow()::openAll, state.found().branch().id(), out, err);
-        }
         return true;
     }
 

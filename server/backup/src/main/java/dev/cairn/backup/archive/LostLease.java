@@ -2,6 +2,7 @@ package dev.cairn.backup.archive;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Table;
+import dev.cairn.mvcc.Tables;
 import dev.cairn.mvcc.format.KeyValueFields;
 import dev.cairn.proto.leasepb.Lease;
 import dev.cairn.storage.directory.RestoreNote;
@@ -30,15 +31,16 @@ public record LostLease(long id, long ttlSeconds, ByteString key, boolean isRest
     }
 
     /** Reads the newer state. Holds the leased keys in memory that were created after the point. */
-    public static List<LostLease> between(PointInTime then, PointInTime now, WorkProgress progress) throws IOException {
-        Map<Long, Long> ttls = ttls(now);
+    public static List<LostLease> between(long revision, Tables then, PointInTime now, WorkProgress progress)
+            throws IOException {
+        Map<Long, Long> ttls = ttls(now.tables());
         if (ttls.isEmpty()) {
             return List.of();
         }
         Map<ByteString, Long> leaseByKey = new LinkedHashMap<>();
         // The search has compared the checksum.
         try (DatabaseFile full = DatabaseFile.open(now.full().file(), true, progress)) {
-            now.from(full).visit(leasedKeysAfter(then.revision(), leaseByKey));
+            now.from(full).visit(leasedKeysAfter(revision, leaseByKey));
         }
         Set<Long> restored = ttls(then).keySet();
         Map<Long, LostLease> lost = new LinkedHashMap<>();
@@ -76,9 +78,9 @@ public record LostLease(long id, long ttlSeconds, ByteString key, boolean isRest
         };
     }
 
-    private static Map<Long, Long> ttls(PointInTime point) throws IOException {
+    private static Map<Long, Long> ttls(Tables tables) throws IOException {
         List<ByteString> rows = new ArrayList<>();
-        point.tables().forEach(Table.LEASE, (_, row) -> rows.add(row));
+        tables.forEach(Table.LEASE, (_, row) -> rows.add(row));
         Map<Long, Long> ttls = new HashMap<>();
         for (ByteString row : rows) {
             Lease lease = Lease.parseFrom(row);

@@ -187,7 +187,8 @@ public final class BranchChoice {
             return find(branch, line.isEmpty() ? branch.files() : line, target, withoutHash);
         }
         List<Branch> abandoned = branches.stream().filter(Branch::abandoned).toList();
-        List<Branch> live = abandoned.size() == branches.size() ? branches : live();
+        // All are abandoned between a restore and the first backup of its cluster.
+        List<Branch> live = abandoned.size() == branches.size() ? List.of(branches.getLast()) : live();
         if (live.size() > 1) {
             return findBeforeFork(live, target, withoutHash);
         }

@@ -5,6 +5,7 @@ import dev.cairn.files.Directories;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.quorum.FileExchange;
@@ -62,10 +63,15 @@ public final class EmptyDirectory {
         return LocalFiles.entries(wal).stream().anyMatch(file -> file.toString().endsWith(".wal"));
     }
 
-    /** Completes a restore that was killed while it put its files in place. */
+    /** Completes a restore that was killed while it put its files in place, and undoes one that was killed earlier. */
     public void finishInterrupted(Duration patience) throws IOException, StartException, InterruptedException {
         if (FileExchange.interrupted(dataDir).isPresent()) {
             new LocalFiles(dataDir, wal, patience).close();
+        } else if (DataDirectory.hasUnfinishedFiles(member) && !hasLog()) {
+            try (LocalFiles files = new LocalFiles(dataDir, wal, patience);
+                    FileExchange exchange = files.exchange()) {
+                exchange.discard();
+            }
         }
     }
 
@@ -78,6 +84,7 @@ public final class EmptyDirectory {
             RestoredDirectory.Source content,
             RestoredCluster cluster,
             Confirmation confirmation,
+            Runnable onDecided,
             Duration patience,
             WorkProgress progress)
             throws IOException, StartException, InterruptedException {
@@ -90,6 +97,7 @@ public final class EmptyDirectory {
             if (hasData()) {
                 throw new IOException(dataDir + " has got data during the restore, so nothing was changed");
             }
+            onDecided.run();
             // These have only the files of a server that has waited.
             for (Path old : exchange.install(progress)) {
                 Directories.deleteTree(old);

@@ -18,10 +18,12 @@ import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -141,8 +143,13 @@ public final class LocalFiles implements AutoCloseable {
     }
 
     private static void reportOld(String what, Path directory, Path files, PrintWriter out) throws IOException {
-        if (entries(files).isEmpty()) {
-            Files.delete(files);
+        boolean hasFiles;
+        try (Stream<Path> all = Files.walk(files)) {
+            // A server that has refused to start leaves empty directories.
+            hasFiles = all.anyMatch(file -> !Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS));
+        }
+        if (!hasFiles) {
+            Directories.deleteTree(files);
             Files.deleteIfExists(directory);
         } else {
             out.println("The old " + what + " is in " + directory + ".");

@@ -4,6 +4,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.PrintedFindings;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.identity.ForceMarker;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.restore.PendingRaise;
 import dev.cairn.member.restore.RevisionBump;
@@ -21,6 +22,7 @@ import java.io.PrintWriter;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
@@ -55,8 +57,21 @@ public final class MemberRestore {
                     + "' for a new file of 'etcdutl backup export'. Needed only if etcd will run the members.")
     private Optional<String> seenRevision = Optional.empty();
 
-    /** Returns the note of an exported file. */
-    public Optional<RestoreNote> run(MemberSettings settings, Duration patience, PrintWriter out, PrintWriter err)
+    /** What the member's backups know of the time after the snapshot. */
+    public interface Hindsight {
+        /** Is called first. Fails if the restore must not go on. */
+        void compare(Path file, Optional<RestoreNote> note) throws IOException;
+
+        long highestRevision();
+
+        /** How long the holders of the lost leases need to notice. */
+        Duration leaseWait();
+
+        /** Lets the restored cluster continue the backups. */
+        void abandonOldBranch();
+    }
+
+    public void run(MemberSettings settings, Hindsight backups, Duration patience, PrintWriter out, PrintWriter err)
             throws ConfigException, IOException, StartException, InterruptedException {
         OptionalLong seen = seen();
         String name = settings.name();
@@ -87,32 +102,43 @@ public final class MemberRestore {
                 String members = initialCluster.isPresent() ? initialCluster.get() : votersOfFile(name);
                 RestoredCluster cluster = RestoredCluster.of(
                         name, members, "restored-" + first + "-" + digest, peerUrls, new SystemNames());
-                PendingRaise raise =
-                        fixed ? PendingRaise.NONE : PendingRaise.of(first).above(old);
-                files.restore(withPendingRaise(content, raise), cluster, first - saved.revision(), out, err);
+                backups.compare(file, note);
+                PendingRaise raise = fixed
+                        ? PendingRaise.NONE
+                        : PendingRaise.of(first).above(old).above(backups.highestRevision());
+                // A drill has other peer URLs, and leaves the backups to its original.
+                if (note.isPresent() && isVoterOfFile(settings.peerUrls())) {
+                    backups.abandonOldBranch();
+                }
+                files.restore(
+                        new Content(content, raise, backups.leaseWait()), cluster, first - saved.revision(), out, err);
                 if (initialCluster.isEmpty()) {
                     out.println("The members are those of the snapshot: " + members);
                 }
                 out.println("Restored " + name + " as a member of cluster "
                         + Long.toHexString(cluster.identity().clusterId()) + ", at revision " + first
                         + (fixed ? "." : " or above."));
-                return note;
             }
         }
     }
 
-    private static RestoredDirectory.Source withPendingRaise(TableSource content, PendingRaise raise) {
-        return new RestoredDirectory.Source() {
-            @Override
-            public TableSource open(Path scratch) {
-                return content;
-            }
+    private record Content(TableSource tables, PendingRaise raise, Duration leaseWait)
+            implements RestoredDirectory.Source {
+        @Override
+        public TableSource open(Path scratch) {
+            return tables;
+        }
 
-            @Override
-            public void addTo(Path log) throws IOException {
-                raise.store(log);
-            }
-        };
+        @Override
+        public void addTo(Path log) throws IOException {
+            raise.store(log);
+            ForceMarker.disarm(log);
+        }
+    }
+
+    private boolean isVoterOfFile(List<String> peerUrls) throws IOException {
+        return DatabaseSummary.read(file).cluster().voters().stream()
+                .anyMatch(voter -> !Collections.disjoint(voter.peerUrls(), peerUrls));
     }
 
     /** In the form of {@code --initial-cluster}. Every member reads the same list from the same file. */

@@ -13,8 +13,16 @@ import java.nio.file.Path;
  * @param log the directory of the log
  */
 public record ForceMarker(ServerConfig config, Path log) {
+    private static final String NAME = "forced";
+
     public Path file() {
-        return log.resolve("forced");
+        return log.resolve(NAME);
+    }
+
+    /** For the new log of a member that was restored with its peers. A flag that was left on would drive them out. */
+    public static void disarm(Path log) throws IOException {
+        Files.createFile(log.resolve(NAME));
+        Directories.sync(log);
     }
 
     /** Whether a restart on this log forces a new cluster. */

@@ -4,6 +4,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.gotext.GoErrors;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -14,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * Charmed etcd and OpenShift turn it off without a restart, and on again at the next failure. Confined to the
  * housekeeping thread.
  *
- * <p>A file that is being rewritten may lack the setting for a moment, so two checks in a row must agree.
+ * <p>A file that is being rewritten may lack the setting for a moment, so two checks in a row must agree, and the file must still describe this member.
  */
 public final class ForceRearming implements Runnable {
     public static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -38,7 +39,7 @@ public final class ForceRearming implements Runnable {
             return;
         }
         Optional<ServerConfig> off = config.reread()
-                .filter(now -> !now.forceNewCluster() && now.dataDir().equals(config.dataDir()));
+                .filter(now -> !now.forceNewCluster() && identity(now).equals(identity(config)));
         done = wasOff && off.isPresent();
         wasOff = off.isPresent();
         if (!done) {
@@ -53,5 +54,15 @@ public final class ForceRearming implements Runnable {
                     .addKeyValue("error", GoErrors.text(e))
                     .log();
         }
+    }
+
+    private static List<Object> identity(ServerConfig member) {
+        return List.of(
+                member.name(),
+                member.dataDir(),
+                member.listenPeerUrls(),
+                member.listenClientUrls(),
+                member.initialAdvertisePeerUrls(),
+                member.advertiseClientUrls());
     }
 }

@@ -35,7 +35,9 @@ class ForceRearmingTest {
 
     private Path write(String force) throws IOException {
         return Files.writeString(
-                directory.resolve("etcd.yml"), "name: m1\ndata-dir: " + directory + "\nforce-new-cluster: " + force);
+                directory.resolve("etcd.yml"),
+                "name: m1\ndata-dir: " + directory + "\nlisten-peer-urls: http://127.0.0.1:1\nforce-new-cluster: "
+                        + force);
     }
 
     private void check(int times) {
@@ -53,7 +55,7 @@ class ForceRearmingTest {
 
     @Test
     void shouldNotTakeARewrittenFileForThat() throws IOException {
-        for (String halfWritten : List.of("", "name: m1", "name: [")) {
+        for (String halfWritten : List.of("", "name: m1", "name: m1\ndata-dir: " + directory, "name: [")) {
             Files.writeString(directory.resolve("etcd.yml"), halfWritten);
             check(3);
         }

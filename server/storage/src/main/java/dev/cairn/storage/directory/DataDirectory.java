@@ -46,6 +46,12 @@ public final class DataDirectory implements AutoCloseable {
     /** While this file exists in the member's directory, old and new files may be mixed there. */
     public static final String RECOVERING = "recovering";
 
+    /** The new files of a restore in the member's directory, while they are written. */
+    public static final String WRITTEN = "recover.tmp";
+
+    /** The same files, until they are in place. */
+    public static final String STAGED = "recovered";
+
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final Set<PosixFilePermission> PRIVATE = PosixFilePermissions.fromString("rwx------");
     private static final long LOCK_NOTICE_SECONDS = 10;
@@ -68,6 +74,10 @@ public final class DataDirectory implements AutoCloseable {
      */
     public static DataDirectory open(Path dataDir, Path memberDir, Path walDir)
             throws StartException, InterruptedException {
+        // This creates nothing first, because that restore needs an empty directory.
+        if (Files.exists(RestoredDirectory.unfinished(memberDir)) && Files.notExists(memberDir)) {
+            throw unfinishedRestore(RestoredDirectory.unfinished(memberDir));
+        }
         try {
             createPrivate(dataDir);
             Path member = createPrivate(memberDir);
@@ -81,10 +91,24 @@ public final class DataDirectory implements AutoCloseable {
                 throw new StartException("a recovery or restore of the data directory was interrupted; finish it with"
                         + " 'etcdutl recover --yes " + dataDir + "'; see " + Runbook.LOST_QUORUM.link());
             }
+            if (hasUnfinishedFiles(member) && !directory.hasLog()) {
+                directory.close();
+                throw unfinishedRestore(member.resolve(Files.exists(member.resolve(WRITTEN)) ? WRITTEN : STAGED));
+            }
             return directory;
         } catch (IOException e) {
             throw new StartException("cannot access data directory: " + GoErrors.text(e), e);
         }
+    }
+
+    /** Whether the member's directory has new files that a restore has not put in place. */
+    public static boolean hasUnfinishedFiles(Path member) {
+        return Files.exists(member.resolve(WRITTEN)) || Files.exists(member.resolve(STAGED));
+    }
+
+    private static StartException unfinishedRestore(Path files) {
+        return new StartException("a restore of the data directory was not finished; repeat its command, or delete "
+                + files + " to start without data");
     }
 
     /** Opens an existing directory. Fails if another process holds its lock. */

@@ -17,20 +17,24 @@ import java.util.Optional;
  *
  * @param leaseWait the time after which the holders of the lost leases have noticed their loss
  * @param branch the branch of the backups that the restored cluster replaces
+ * @param revision that of the point in that branch
+ * @param undoesAccess whether the operator has chosen the users and roles of the point, whatever has changed since
  * @param fixesRevision whether the operator has chosen the first revision, so that no leader may raise it
  */
-public record RestoreNote(Duration leaseWait, long branch, boolean fixesRevision) {
+public record RestoreNote(Duration leaseWait, long branch, long revision, boolean undoesAccess, boolean fixesRevision) {
     public static final ByteString KEY = ByteString.copyFromUtf8("cairnRestoreNote");
 
     /** A restore waits no longer than this. Its plan names the leases that live longer. */
     public static final Duration LEASE_WAIT_MAX = Duration.ofMinutes(1);
 
-    private static final int BYTES = 2 * Long.BYTES + 1;
+    private static final int BYTES = 3 * Long.BYTES + 2;
 
     public ByteString encode() {
         return ByteString.copyFrom(ByteBuffer.allocate(BYTES)
                 .putLong(leaseWait.toSeconds())
                 .putLong(branch)
+                .putLong(revision)
+                .put((byte) (undoesAccess ? 1 : 0))
                 .put((byte) (fixesRevision ? 1 : 0))
                 .flip());
     }
@@ -48,7 +52,8 @@ public record RestoreNote(Duration leaseWait, long branch, boolean fixesRevision
             return Optional.empty();
         }
         long seconds = Math.clamp(row.getLong(), 0, LEASE_WAIT_MAX.toSeconds());
-        return Optional.of(new RestoreNote(Duration.ofSeconds(seconds), row.getLong(), row.get() != 0));
+        return Optional.of(new RestoreNote(
+                Duration.ofSeconds(seconds), row.getLong(), row.getLong(), row.get() != 0, row.get() != 0));
     }
 
     /** Passes a database on without its note. Confined to one thread. */

@@ -1,5 +1,6 @@
 package dev.cairn.storage.directory;
 
+import com.google.common.collect.Comparators;
 import dev.cairn.files.Directories;
 import dev.cairn.files.RegularFiles;
 import dev.cairn.member.api.StartException;
@@ -166,6 +167,11 @@ public final class RestoredDirectory {
             return asked;
         }
 
+        /** How long the holders of lost leases need, if that is more than the content's {@link RestoreNote} says. */
+        default Duration leaseWait() {
+            return Duration.ZERO;
+        }
+
         /** Adds files to the directory of the new log. Called after {@link #close}. */
         default void addTo(Path log) throws IOException {}
 
@@ -238,7 +244,7 @@ public final class RestoredDirectory {
             leaseWait = opened.note().map(RestoreNote::leaseWait).orElse(Duration.ZERO);
         }
         Directories.deleteTree(scratch);
-        awaitLeaseHolders(leaseWait, begunNanos);
+        awaitLeaseHolders(Comparators.max(leaseWait, content.leaseWait()), begunNanos);
 
         Cluster.View view = new Cluster.View(members, Set.of(), null, null);
         ConfState confState = ConfStateFormat.confState(view);
@@ -289,7 +295,7 @@ public final class RestoredDirectory {
         }
     }
 
-    private static Path unfinished(Path directory) {
+    static Path unfinished(Path directory) {
         return directory.resolveSibling(directory.getFileName() + UNFINISHED);
     }
 

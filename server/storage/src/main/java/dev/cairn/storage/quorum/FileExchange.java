@@ -41,14 +41,14 @@ import org.jspecify.annotations.Nullable;
  * mount point, and a server that finds no {@code member} would bootstrap an empty cluster. If {@code member/wal} is a
  * mount point or a link, the record names it {@code wal/.}, because the mounts may differ at the next attempt.
  *
- * <p><b>Crash.</b> Before the commit record exists, a server finds the old files. While it exists, no server starts,
+ * <p><b>Crash.</b> Before the commit record exists, a server finds the old files, or refuses to start if there are none. While it exists, no server starts,
  * and {@link #finish} continues from any step.
  */
 public final class FileExchange implements AutoCloseable {
     private static final String SET_ASIDE = "before-recover-";
     private static final String OUTSIDE = "old-";
-    private static final String WORK = "recover.tmp";
-    private static final String STAGED = "recovered";
+    private static final String WORK = DataDirectory.WRITTEN;
+    private static final String STAGED = DataDirectory.STAGED;
     private static final String OLD = "old";
     private static final String LOCK = "lock";
     private static final String LOST_AND_FOUND = "lost+found";
@@ -136,6 +136,12 @@ public final class FileExchange implements AutoCloseable {
     @Override
     public void close() throws IOException {
         Directories.deleteTree(member.resolve(WORK));
+    }
+
+    /** Deletes what an earlier exchange has left before it committed. */
+    public void discard() throws IOException {
+        Directories.deleteTree(member.resolve(STAGED));
+        close();
     }
 
     /** Moves the files of a restored member next to those that they replace. */
