@@ -14,7 +14,21 @@
 
   <properties>
     <fray.version>0.9.2</fray.version>
+    <asm.version>9.11.1</asm.version>
   </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <!-- Fray and jnr-ffi need different parts of ASM, which work together only in one version. -->
+      <dependency>
+        <groupId>org.ow2.asm</groupId>
+        <artifactId>asm-bom</artifactId>
+        <version>${asm.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
