@@ -4,7 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -92,10 +93,15 @@ public final class Ports {
         }
     }
 
-    /** Whether a server could listen on this port now, on all addresses of this machine. */
+    /**
+     * Whether a server could listen on this port now, on all addresses of this machine. The probe does not listen itself.
+     * A process that another thread starts has a copy of it for a moment, which would keep the server out.
+     */
     private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port)) {
-            return socket.isBound();
+        try (Socket probe = new Socket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(port));
+            return true;
         } catch (BindException e) {
             return false;
         } catch (IOException e) {

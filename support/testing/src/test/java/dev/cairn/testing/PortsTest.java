@@ -8,6 +8,9 @@ import java.net.ServerSocket;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -60,5 +63,24 @@ class PortsTest {
             other.destroyForcibly();
         }
         assertThat(theirs / 500).as("the blocks of %s and %s", theirs, ours).isNotEqualTo(ours / 500);
+    }
+
+    /** A process that is being started has a copy of each socket for a moment. */
+    @Test
+    void shouldGiveAUsablePortWhileProcessesStart() throws Exception {
+        try (ExecutorService starter = Executors.newSingleThreadExecutor()) {
+            Future<?> started = starter.submit(() -> {
+                for (int i = 0; i < 100; i++) {
+                    new ProcessBuilder("true").start().waitFor();
+                }
+                return null;
+            });
+            while (!started.isDone()) {
+                try (ServerSocket server = new ServerSocket(Ports.next())) {
+                    assertThat(server.isBound()).isTrue();
+                }
+            }
+            started.get();
+        }
     }
 }
