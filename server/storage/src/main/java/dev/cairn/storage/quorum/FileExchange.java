@@ -158,7 +158,9 @@ public final class FileExchange implements AutoCloseable {
                 // A copy, because the log may be on another disk.
                 RegularFiles.sync(Files.copy(file, stagedLog.resolve(file.getFileName())));
             }
+            // The first call leaves a linked directory of another user alone.
             handOver(wal);
+            handOver(stagedLog);
             Directories.sync(stagedLog);
             Directories.sync(wal);
         } else {
