@@ -28,12 +28,22 @@ class PlantedBugsTest {
 
     /** Where the last search found the effect of a bug that changes few runs. An outdated seed only costs time. */
     private static final Map<PlantedBugs, Long> FIRST_SEEDS = Map.of(
-            PlantedBugs.LOG_NOT_TRUNCATED, 22L,
-            PlantedBugs.SERVED_DIRECTORY_REPLACED, 3L,
-            PlantedBugs.PASSING_FAULT_IS_FINAL, 6L,
-            PlantedBugs.SOURCE_NOT_VERIFIED, 11L,
-            PlantedBugs.TWIN_EVICTS_MEMBER, 23L,
-            PlantedBugs.JOIN_DELETES_OLD_FILES, 6L);
+            PlantedBugs.LOG_NOT_TRUNCATED,
+            35L,
+            PlantedBugs.REPLACED_ENTRY_READ_BACK,
+            5L,
+            PlantedBugs.JOINS_WHOEVER_ANSWERS,
+            6L,
+            PlantedBugs.SERVED_DIRECTORY_REPLACED,
+            3L,
+            PlantedBugs.PASSING_FAULT_IS_FINAL,
+            6L,
+            PlantedBugs.SOURCE_NOT_VERIFIED,
+            11L,
+            PlantedBugs.TWIN_EVICTS_MEMBER,
+            23L,
+            PlantedBugs.JOIN_DELETES_OLD_FILES,
+            12L);
 
     /** The endings of runs without a bug, by scenario and seed. */
     private static final Map<List<Object>, Object> CORRECT = new HashMap<>();

@@ -136,7 +136,7 @@ class MemberSeedTest {
 
             writeAndLoseVolume(member, backups, "unwanted");
             Etcdutl.ours("backup", "choose", source, branch).success();
-            assertThat(seed(variables, source, point, branch).success()).startsWith("Restored");
+            assertThat(seed(variables, source, point, branch).success()).containsPattern("(?m)^Restored");
         }
     }
 

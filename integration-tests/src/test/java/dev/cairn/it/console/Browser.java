@@ -196,13 +196,29 @@ public final class Browser implements AutoCloseable {
         return retry(() -> assertThat(text()).doesNotContain(text));
     }
 
-    /** Continues a search whenever it pauses. How many keys it examines before that depends on the server's speed. */
+    /**
+     * Continues a search whenever it pauses. How many keys it examines before that depends on the server's speed, so each
+     * stretch has its own time limit.
+     */
     Browser searchesUntil(String result) {
-        return retry(() -> {
-            evaluate("[...document.querySelectorAll('button')]"
-                    + ".find((each) => each.textContent.endsWith('searched; continue'))?.click()");
-            assertThat(text()).contains(result);
-        });
+        String resume =
+                "[...document.querySelectorAll('button')].find((each) => each.textContent.endsWith('searched; continue'))";
+        String label = resume + "?.textContent ?? ''";
+        while (!text().contains(result)) {
+            String paused = evaluate(label).getAsString();
+            retry(() -> {
+                if (!text().contains(result)) {
+                    String now = evaluate(label).getAsString();
+                    if (now.equals(paused)) {
+                        evaluate(resume + "?.click()");
+                    }
+                    assertThat(now)
+                            .as("the next pause on the way to %s", result)
+                            .isNotIn("", paused);
+                }
+            });
+        }
+        return this;
     }
 
     Browser seesPattern(String pattern) {

@@ -2,12 +2,16 @@ package dev.cairn.it.kit;
 
 import static dev.cairn.it.kit.ProcessCluster.poll;
 
+import com.google.common.collect.EvictingQueue;
+import com.google.common.collect.Queues;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -21,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseKeeper implements AutoCloseable {
     private static final long TICK_MILLIS = 500;
+    private static final int EVENTS_MAX = 60;
 
     private final StubClient member;
     private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
@@ -30,6 +35,11 @@ public final class LeaseKeeper implements AutoCloseable {
 
     private final Set<Long> unanswered = ConcurrentHashMap.newKeySet();
     private final Set<Long> lost = ConcurrentHashMap.newKeySet();
+
+    /** What has happened lately to the stream and to traced leases, so that a loss can be put down to one side. */
+    private final Queue<String> events = Queues.synchronizedQueue(EvictingQueue.create(EVENTS_MAX));
+
+    private final Set<Long> traced = ConcurrentHashMap.newKeySet();
     private volatile @Nullable StreamObserver<LeaseKeepAliveRequest> stream;
 
     public LeaseKeeper(StubClient member) {
@@ -40,6 +50,24 @@ public final class LeaseKeeper implements AutoCloseable {
     /** Renews the lease soon, and from then on after each third of its TTL. */
     public void keep(long lease) {
         dueNanos.put(lease, System.nanoTime());
+    }
+
+    /** As {@link #keep}, and notes each renewal and response for {@link #events}. */
+    public void keepAndTrace(long lease) {
+        traced.add(lease);
+        keep(lease);
+    }
+
+    public String events() {
+        synchronized (events) {
+            return String.join("\n", events);
+        }
+    }
+
+    private void trace(long lease, String event) {
+        if (traced.contains(lease)) {
+            events.add(Instant.now() + " " + event);
+        }
     }
 
     /** Waits until the lease has been renewed from now on, or has ended. Returns whether it lives. */
@@ -62,6 +90,7 @@ public final class LeaseKeeper implements AutoCloseable {
             if (System.nanoTime() - due.getValue() >= 0 && unanswered.add(due.getKey())) {
                 requests.onNext(
                         LeaseKeepAliveRequest.newBuilder().setID(due.getKey()).build());
+                trace(due.getKey(), "sent");
             }
         }
     }
@@ -70,6 +99,7 @@ public final class LeaseKeeper implements AutoCloseable {
         var opened = LeaseGrpc.newStub(member.channel()).leaseKeepAlive(new StreamObserver<>() {
             @Override
             public void onNext(LeaseKeepAliveResponse response) {
+                trace(response.getID(), "TTL " + response.getTTL());
                 if (response.getTTL() > 0) {
                     dueNanos.put(response.getID(), System.nanoTime() + TimeUnit.SECONDS.toNanos(response.getTTL()) / 3);
                 } else {
@@ -81,6 +111,7 @@ public final class LeaseKeeper implements AutoCloseable {
 
             @Override
             public void onError(Throwable failure) {
+                events.add(Instant.now() + " " + failure.getMessage());
                 onCompleted();
             }
 

@@ -38,7 +38,7 @@ final class KeptLeases implements AutoCloseable {
     private void grant(int member) {
         operator.insist(
                 "a grant", () -> shortLeases[member] = operator.at(member).grant(SHORT_SECONDS));
-        keepers.get(member).keep(shortLeases[member]);
+        keepers.get(member).keepAndTrace(shortLeases[member]);
     }
 
     void beginRound() {
@@ -50,7 +50,9 @@ final class KeptLeases implements AutoCloseable {
         for (int member = 0; member < SoakCluster.COUNT; member++) {
             if (!keepers.get(member).confirms(shortLeases[member])) {
                 assertThat(excused)
-                        .as("the lease that was renewed through m%d has ended", member)
+                        .as(
+                                "the lease that was renewed through m%d has ended:%n%s",
+                                member, keepers.get(member).events())
                         .contains(member);
                 operator.seen.count("a lease lost with its member");
                 grant(member);
