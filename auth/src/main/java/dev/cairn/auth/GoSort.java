@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * Sorts a list into the order that Go's {@code sort.Sort} gives it, since Go 1.19. That sort is not stable. etcd sorts a
- * role's permissions with it, and the order of those with one key decides what a later grant does. So equal elements
+ * Sorts a list into the order that Go's {@code sort.Sort} gives it, since Go 1.19. That sort is not stable. etcd sorts
+ * a role's permissions with it, and the order of those with one key decides what a later grant does. So equal elements
  * must end up in the same places here.
  *
  * <p>The algorithm is the pattern-defeating quicksort of Orson Peters (arXiv:2106.05123), with Go's thresholds, choice

@@ -53,7 +53,9 @@ public enum GrantRule {
                                 hasSameRange(each, granted) && each.getPermTypeValue() != granted.getPermTypeValue());
     }
 
-    /** The types with which a role has exactly the range of a grant. There are several after repeated grants in etcd. */
+    /**
+     * The types with which a role has exactly the range of a grant. There are several after repeated grants in etcd.
+     */
     public static List<Integer> typesOf(List<Permission> held, Permission granted) {
         return held.stream()
                 .filter(each -> hasSameRange(each, granted))

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * no key, but a transaction with one writes only if it is permitted, so all members must agree.
  *
  * <p>etcd keeps the permissions in a red-black tree, ordered by their starts, and searches for one that contains the
- * start of the range. It gives up at a node that lies wholly between the end and the start. So the answer depends on the
- * shape of the tree, which follows from the order of insertion. Immutable after its construction.
+ * start of the range. It gives up at a node that lies wholly between the end and the start. So the answer depends on
+ * the shape of the tree, which follows from the order of insertion. Immutable after its construction.
  */
 final class PermissionTree {
     private static final Comparator<KeyRange> ORDER = Comparator.comparing(KeyRange::start, KeyRange.KEY_ORDER)

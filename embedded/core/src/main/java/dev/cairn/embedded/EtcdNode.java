@@ -319,8 +319,8 @@ public final class EtcdNode implements AutoCloseable {
         /**
          * Creates the data directory from a snapshot, now. The directory must be empty. Restore the same snapshot for
          * every member of the {@link #cluster(Map)}, then start them. Revisions continue at least a billion higher, so
-         * that fencing tokens keep growing and watches start over. They also rise with the date, so a second restore goes
-         * above the first.
+         * that fencing tokens keep growing and watches start over. They also rise with the date, so a second restore
+         * goes above the first.
          *
          * @throws EmbeddedEtcdException if that fails
          */

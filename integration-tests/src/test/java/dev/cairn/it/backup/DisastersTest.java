@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: whichever disasters follow each other within a minute, no revision repeats, no empty cluster begins, every write
- * up to the chosen point is there, and the backups go on. Method: one member, and a model of its keys.
+ * Goal: whichever disasters follow each other within a minute, no revision repeats, no empty cluster begins, every
+ * write up to the chosen point is there, and the backups go on. Method: one member, and a model of its keys.
  */
 @Timeout(600)
 class DisastersTest {

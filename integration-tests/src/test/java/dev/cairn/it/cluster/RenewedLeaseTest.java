@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: a lease whose holder renews it outlives what happens in the member, and one without a holder still ends. Method:
- * the only member of a cluster is disturbed for longer than the TTL.
+ * Goal: a lease whose holder renews it outlives what happens in the member, and one without a holder still ends.
+ * Method: the only member of a cluster is disturbed for longer than the TTL.
  */
 @Timeout(120)
 class RenewedLeaseTest {

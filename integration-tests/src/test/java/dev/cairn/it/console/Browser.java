@@ -197,8 +197,8 @@ public final class Browser implements AutoCloseable {
     }
 
     /**
-     * Continues a search whenever it pauses. How many keys it examines before that depends on the server's speed, so each
-     * stretch has its own time limit.
+     * Continues a search whenever it pauses. How many keys it examines before that depends on the server's speed, so
+     * each stretch has its own time limit.
      */
     Browser searchesUntil(String result) {
         String resume =

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: an entry has the same effect in etcd and in Cairn. Method: generated calls of every kind go through both members
- * of a mixed cluster, under a leader of each kind. Their snapshots must have the same rows, and so must those of new
- * members that replay the log.
+ * Goal: an entry has the same effect in etcd and in Cairn. Method: generated calls of every kind go through both
+ * members of a mixed cluster, under a leader of each kind. Their snapshots must have the same rows, and so must those
+ * of new members that replay the log.
  */
 @Timeout(600)
 @Tag("generated")

@@ -322,7 +322,10 @@ final class MultiUserCalls {
         return new Call(Rpc.ROLE_GRANT_PERMISSION, request.build());
     }
 
-    /** A grant for the range of an earlier one, or for another range with its key. etcd and Cairn propose it differently. */
+    /**
+     * A grant for the range of an earlier one, or for another range with its key. etcd and Cairn propose it
+     * differently.
+     */
     Call collidingGrant() {
         if (granted.isEmpty() || source.chance(300)) {
             return permit(role()).by(ROOT);

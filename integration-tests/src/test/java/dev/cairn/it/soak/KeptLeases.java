@@ -11,8 +11,8 @@ import java.util.stream.LongStream;
 /**
  * One short lease for each member, which a client renews through that member alone. Confined to the test's thread.
  *
- * <p>The stream of each also has long leases. Those get checkpoints after a change of leader, and are all renewed at the
- * start of each round.
+ * <p>The stream of each also has long leases. Those get checkpoints after a change of leader, and are all renewed at
+ * the start of each round.
  */
 final class KeptLeases implements AutoCloseable {
     private static final long SHORT_SECONDS = 5;

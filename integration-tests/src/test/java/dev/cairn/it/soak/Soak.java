@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The rounds of a soak. In each, all workloads run and two disturbances occur at once. Then all writes stop, and everything must come
- * to an end without further help: calls, locks, leases, events. Confined to the test's thread.
+ * The rounds of a soak. In each, all workloads run and two disturbances occur at once. Then all writes stop, and
+ * everything must come to an end without further help: calls, locks, leases, events. Confined to the test's thread.
  */
 final class Soak implements AutoCloseable {
     /** The member that is never restarted, so that a leak would show. */

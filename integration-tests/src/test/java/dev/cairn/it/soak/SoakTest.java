@@ -28,10 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
  * Goal: features that are correct alone stay correct together, and for a long time. Method: see {@link Soak}. Checks
  * linearizability, equal hashes, progress after each round, and that memory, threads and descriptors stay flat.
  *
- * <p>{@code -Dcairn.soak.seconds=} sets the length, in which pairs of disturbances are drawn; by default there are two rounds.
- * {@code -Dcairn.soak.pairs=REGEX} runs each pair once whose names match, as {@code [STALL_LOG, KILL]}.
- * {@code -Dcairn.seed=} repeats the
- * faults and the requests, as far as real processes are repeatable. After a failure, the members' files are kept.
+ * <p>{@code -Dcairn.soak.seconds=} sets the length, in which pairs of disturbances are drawn; by default there are two
+ * rounds. {@code -Dcairn.soak.pairs=REGEX} runs each pair once whose names match, as {@code [STALL_LOG, KILL]}.
+ * {@code -Dcairn.seed=} repeats the faults and the requests, as far as real processes are repeatable. After a failure,
+ * the members' files are kept.
  */
 @Tag("long")
 @Tag("soak")

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Compaction.</b> The transaction has been executed, so its ranges must not fail with COMPACTED. While they wait
  * they hold no view, which would keep old pages and overlays alive. Instead they pin their history, as a
- * {@link HistoryHolder#RESPONSE}. Clients see a compaction at once, and only the removal waits. If the pin is broken, or
- * the store is replaced, the response fails with RANGES_DROPPED. The apply loop never reads the ranges.
+ * {@link HistoryHolder#RESPONSE}. Clients see a compaction at once, and only the removal waits. If the pin is broken,
+ * or the store is replaced, the response fails with RANGES_DROPPED. The apply loop never reads the ranges.
  *
  * <p><b>Threads.</b> The apply loop fills it. Then any thread may call {@link #read}, {@link #drop} or
  * {@link #cancel}; the first such call takes effect, and the others return at once.
@@ -143,7 +143,8 @@ public final class PostponedRanges {
      * Sets who gets the outcome, on the thread that reads the ranges. Call it on the apply loop, before the next entry.
      *
      * @param response sends or closes the complete response
-     * @param failure gets a {@link KvException} for RESPONSE_TOO_LARGE or RANGES_DROPPED, or what the store or a slice has thrown
+     * @param failure gets a {@link KvException} for RESPONSE_TOO_LARGE or RANGES_DROPPED, or what the store or a slice
+     *     has thrown
      */
     public void deliverTo(Consumer<StoreResponse> response, Consumer<Throwable> failure) {
         onResponse = response;

@@ -55,8 +55,8 @@ public interface StoreReads extends RevisionLog {
     boolean holdsAny(KeyRange range) throws KvException;
 
     /**
-     * Opens a range that is read in pieces. The request must have no revision filters, and ask for the order of the keys.
-     * Each piece keeps at most about {@code keptBytesMax} bytes in memory, as in
+     * Opens a range that is read in pieces. The request must have no revision filters, and ask for the order of the
+     * keys. Each piece keeps at most about {@code keptBytesMax} bytes in memory, as in
      * {@link #range(RangeRequest, long, ResponseReservation, Runnable)}.
      *
      * @throws KvException COMPACTED or FUTURE_REVISION

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * no such milestone. This takes one seek and at most {@value Layout#STEPS} steps, regardless of the number of versions.
  *
  * <p><b>Compaction.</b> A view can be read at revision R if R had not been compacted when the view was opened (see
- * {@link StoreState#checkReadable}), or has been pinned since before that ({@link StoreState#compact}). Compaction at C &le; R removes no version that is the newest one at R, except
- * tombstones, and a missing tombstone means the same. All versions above R are still in the chain, so following it
- * never meets a gap.
+ * {@link StoreState#checkReadable}), or has been pinned since before that ({@link StoreState#compact}). Compaction at C
+ * &le; R removes no version that is the newest one at R, except tombstones, and a missing tombstone means the same. All
+ * versions above R are still in the chain, so following it never meets a gap.
  *
  * <p><b>Damage.</b> If a key is said to exist at a revision, then there is a record of that revision with the key's id.
  * The same holds for every version in a chain. If the record is missing, the store is damaged; this is never treated as

@@ -200,8 +200,8 @@ public final class StoreState {
     }
 
     /**
-     * The revision from which on a key's versions must stay chained across a deletion, because a read may still look for
-     * them. Called on the apply loop.
+     * The revision from which on a key's versions must stay chained across a deletion, because a read may still look
+     * for them. Called on the apply loop.
      */
     public long chainedFrom() {
         return chainedFrom;

@@ -303,8 +303,8 @@ public final class WriteScope implements AutoCloseable {
      * gets a new id. Therefore the tombstone and its {@code idx} entry may be removed at any time before or after this
      * version is flushed.
      *
-     * <p>The exception is a tombstone behind which a postponed range may have to find an older version. It may be removed
-     * at any time after that read, so whoever follows a reference to a tombstone must expect that it is gone.
+     * <p>The exception is a tombstone behind which a postponed range may have to find an older version. It may be
+     * removed at any time after that read, so whoever follows a reference to a tombstone must expect that it is gone.
      */
     private Predecessor predecessor(@Nullable KeyState old, Revision revision) {
         if (old == null || (old.tombstone() && old.revision().main() < state.chainedFrom())) {

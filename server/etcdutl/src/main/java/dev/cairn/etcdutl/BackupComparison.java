@@ -82,7 +82,9 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
         return (live.isEmpty() ? own : live).stream().reduce((_, newer) -> newer);
     }
 
-    /** Without a bootstrap ID, an abandoned branch with the cluster's ID is that of an earlier restore of the same file. */
+    /**
+     * Without a bootstrap ID, an abandoned branch with the cluster's ID is that of an earlier restore of the same file.
+     */
     private static boolean isOwn(Branch branch, Survivor survivor, long bootstrapId) {
         if (bootstrapId != 0) {
             return branch.directory().endsWith("-" + BackupDirectory.hex(bootstrapId));

@@ -111,7 +111,7 @@ final class RecoveryReport {
             out.println("  Writes that the cluster has acknowledged after " + newest.time() + ", or after index "
                     + newest.index() + ".");
             out.println(
-                    "  Run 'etcdutl recover DATA_DIR' on each member that is left. Prefer one that has all their writes.");
+                    "  Run 'etcdutl recover DATA_DIR' on each member that is left. Prefer one with all their writes.");
             out.println();
             return;
         }

@@ -144,8 +144,8 @@ public final class ListeningMember {
     }
 
     /**
-     * Ends the member as a crash does: its connections are cut, and its store is not flushed again. The caller has paused
-     * its duties, so that nothing is committed or applied meanwhile.
+     * Ends the member as a crash does: its connections are cut, and its store is not flushed again. The caller has
+     * paused its duties, so that nothing is committed or applied meanwhile.
      *
      * @param resume ends that pause
      */

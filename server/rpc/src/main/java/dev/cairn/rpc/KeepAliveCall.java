@@ -12,8 +12,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /**
- * The gRPC side of one of the {@link KeepAliveStreams}. Each renewal needs the current permissions of the user, but only
- * the first needs a token that has not expired. Thread-safe.
+ * The gRPC side of one of the {@link KeepAliveStreams}. Each renewal needs the current permissions of the user, but
+ * only the first needs a token that has not expired. Thread-safe.
  */
 final class KeepAliveCall implements StreamObserver<LeaseKeepAliveRequest>, KeepAliveStreams.Client {
     private final ResponseHeaders headers;

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes the contents of expired directories. The lease deletes only the directory's marker, which hides everything
- * below it. Runs on the leader, or on all Cairn voters while etcd leads. Each transaction is conditional on the state it was based on, so that two members
- * sweeping at once, or one that stops halfway, do no harm. Confined to the callbacks of the store.
+ * below it. Runs on the leader, or on all Cairn voters while etcd leads. Each transaction is conditional on the state
+ * it was based on, so that two members sweeping at once, or one that stops halfway, do no harm. Confined to the
+ * callbacks of the store.
  */
 public final class ExpiredDirectorySweep {
     /** Maximum number of entries examined in one round. */

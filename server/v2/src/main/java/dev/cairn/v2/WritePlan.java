@@ -51,8 +51,8 @@ record WritePlan(
     }
 
     /**
-     * Sends a transaction. A full store refuses every put, so a deletion is then sent again without its record. Waits see it
-     * as one by a v3 client.
+     * Sends a transaction. A full store refuses every put, so a deletion is then sent again without its record. Waits
+     * see it as one by a v3 client.
      */
     static CompletionStage<TxnResponse> send(V3Store v3, TxnRequest txn) {
         return v3.txn(txn).exceptionallyCompose(failure -> {

@@ -94,8 +94,8 @@ public final class Ports {
     }
 
     /**
-     * Whether a server could listen on this port now, on all addresses of this machine. The probe does not listen itself.
-     * A process that another thread starts has a copy of it for a moment, which would keep the server out.
+     * Whether a server could listen on this port now, on all addresses of this machine. The probe does not listen
+     * itself. A process that another thread starts has a copy of it for a moment, which would keep the server out.
      */
     private static boolean isFree(int port) {
         try (Socket probe = new Socket()) {

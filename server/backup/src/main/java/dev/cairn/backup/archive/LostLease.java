@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A lease that has a key at the end of the backups which a restore loses. Its holder may take that key for a lock that it
- * still has. Immutable.
+ * A lease that has a key at the end of the backups which a restore loses. Its holder may take that key for a lock that
+ * it still has. Immutable.
  *
  * @param key one such key
  * @param isRestored whether the lease itself is older than the restored point. Its renewals then go on succeeding

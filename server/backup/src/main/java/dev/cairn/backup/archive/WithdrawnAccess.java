@@ -23,7 +23,9 @@ public final class WithdrawnAccess {
 
     private WithdrawnAccess() {}
 
-    /** A clause for each change. None if authentication is off at the later point, because everybody has access then. */
+    /**
+     * A clause for each change. None if authentication is off at the later point, because everybody has access then.
+     */
     public static List<String> between(Tables then, Tables now) throws IOException {
         List<String> changes = new ArrayList<>();
         if (!isEnabled(now)) {

@@ -162,7 +162,10 @@ public final class BranchChoice {
         }
     }
 
-    /** Marks one branch as abandoned. No file is deleted because of that, and if its cluster runs, it removes the marker. */
+    /**
+     * Marks one branch as abandoned. No file is deleted because of that, and if its cluster runs, it removes the
+     * marker.
+     */
     public void abandon(Branch branch) throws IOException {
         downloads
                 .bucket()

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>etcd gets no entry that is {@linkplain EntryFields#isOnlyForCairn only for Cairn}. A member that has not yet
  *       shown what it runs gets neither such an entry nor a snapshot with quotas.
- *   <li>While a quota of a prefix is in force, no message goes to etcd or is taken from it, because it would apply writes
- *       that the others refuse. The snapshot afterwards lets it skip that part of the log.
+ *   <li>While a quota of a prefix is in force, no message goes to etcd or is taken from it, because it would apply
+ *       writes that the others refuse. The snapshot afterwards lets it skip that part of the log.
  *   <li>No member gets a {@linkplain AppliedHistory#lastDoubtfulGrant doubtful grant}.
  * </ul>
  */

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * leader that is frozen or cut off neither answers nor closes the connection. Thread-safe; never blocks.
  *
  * <p>Each request in flight takes a connection. The others wait in the order of their arrival. Their callers bound
- * their number. While some wait, each round trip adds one place in flight. Hundreds of TLS handshakes at once would take
- * seconds of the event loops that also carry the heartbeats.
+ * their number. While some wait, each round trip adds one place in flight. Hundreds of TLS handshakes at once would
+ * take seconds of the event loops that also carry the heartbeats.
  */
 final class LeaderRequests {
     private static final Duration RETRY = Duration.ofMillis(50);

@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>When the member is left empty, a separate WAL leaves first. After a crash in between, the server refuses the store
- * without its WAL, whereas a WAL without its store could look like a new cluster. New files come by a {@link FileExchange}.
+ * without its WAL, whereas a WAL without its store could look like a new cluster. New files come by a
+ * {@link FileExchange}.
  */
 public final class LocalFiles implements AutoCloseable {
     private static final String MEMBER = "member";

@@ -34,8 +34,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Replaces a member's files with a snapshot. The provisional revision and the cluster's token follow from the
- * arguments alone, so members that get the same arguments form one cluster, and others cannot join it. Confined to the main
- * thread.
+ * arguments alone, so members that get the same arguments form one cluster, and others cannot join it. Confined to the
+ * main thread.
  */
 public final class MemberRestore {
     private static final String EXPORTED = "exported";

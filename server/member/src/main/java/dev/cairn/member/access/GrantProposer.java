@@ -20,10 +20,10 @@ import java.util.function.Consumer;
  * Proposes a grant so that it replaces the role's earlier permission for its range, on every member. By etcd's rule, a
  * narrowed grant can leave the wider one in force. Other requests pass unchanged. Thread-safe.
  *
- * <p>If all members run Cairn, the entry names {@link GrantRule#REPLACING}. Otherwise it is etcd's entry. Where the rule
- * would leave a right that the grant takes away, or the role has the range twice, a revocation of the range goes first.
- * The role has no permission for the range between the two entries. Another grant can come between them too, so the
- * result is checked.
+ * <p>If all members run Cairn, the entry names {@link GrantRule#REPLACING}. Otherwise it is etcd's entry. Where the
+ * rule would leave a right that the grant takes away, or the role has the range twice, a revocation of the range goes
+ * first. The role has no permission for the range between the two entries. Another grant can come between them too, so
+ * the result is checked.
  *
  * @param allRunCairn whether each other member has shown that it runs Cairn
  */

@@ -19,8 +19,8 @@ import java.time.Duration;
 /**
  * Proposes an administrator's request so that it cannot follow the entry that ends its login. As in etcd, such an entry
  * needs only a user with the role root when it is applied, whatever has become of that user's password. So the request
- * says at which index its login was valid, and the leader's {@code LoginFence} puts a request for the status in its place if a
- * login has ended since. Then it is checked and proposed again. Other requests pass unchanged. Thread-safe.
+ * says at which index its login was valid, and the leader's {@code LoginFence} puts a request for the status in its
+ * place if a login has ended since. Then it is checked and proposed again. Other requests pass unchanged. Thread-safe.
  *
  * <p>A request whose login has ended fails with AUTH_OLD_REVISION.
  *

@@ -131,8 +131,8 @@ public final class AppliedHistory {
     }
 
     /**
-     * Up to this index, a grant that names no rule may have been applied by another rule than etcd's, because an earlier
-     * build has proposed or applied it. A member that replays it could get another result.
+     * Up to this index, a grant that names no rule may have been applied by another rule than etcd's, because an
+     * earlier build has proposed or applied it. A member that replays it could get another result.
      */
     public long lastDoubtfulGrant() {
         return lastDoubtfulGrant;

@@ -317,8 +317,8 @@ public final class HistoryGuard {
     }
 
     /**
-     * The rule for a grant that names none. It is etcd's, unless an earlier build has proposed the grant during a rolling
-     * upgrade: that applies every grant by its own rule. Apply loop only.
+     * The rule for a grant that names none. It is etcd's, unless an earlier build has proposed the grant during a
+     * rolling upgrade: that applies every grant by its own rule. Apply loop only.
      */
     public GrantRule ruleOfUnmarkedGrant(long requestId, long index) {
         synchronized (lock) {

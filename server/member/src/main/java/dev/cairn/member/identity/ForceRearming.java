@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
  * Charmed etcd and OpenShift turn it off without a restart, and on again at the next failure. Confined to the
  * housekeeping thread.
  *
- * <p>A file that is being rewritten may lack the setting for a moment, so two checks in a row must agree, and the file must still describe this member.
+ * <p>A file that is being rewritten may lack the setting for a moment, so two checks in a row must agree, and the file
+ * must still describe this member.
  */
 public final class ForceRearming implements Runnable {
     public static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);

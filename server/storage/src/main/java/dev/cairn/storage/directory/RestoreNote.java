@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What the restore of a point in time must do besides writing its data. It travels as a row of the table {@code meta}, so
- * an exported file has it too. A restore leaves the row out. Immutable.
+ * What the restore of a point in time must do besides writing its data. It travels as a row of the table {@code meta},
+ * so an exported file has it too. A restore leaves the row out. Immutable.
  *
  * @param leaseWait the time after which the holders of the lost leases have noticed their loss
  * @param branch the branch of the backups that the restored cluster replaces

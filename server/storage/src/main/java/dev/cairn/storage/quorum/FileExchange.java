@@ -24,8 +24,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the files of a member by those of a new cluster, and keeps the old. Every command that does so uses this class.
- * Confined to the thread that holds the member's lock.
+ * Replaces the files of a member by those of a new cluster, and keeps the old. Every command that does so uses this
+ * class. Confined to the thread that holds the member's lock.
  *
  * <pre>
  * &lt;data-dir&gt;/member/
@@ -34,15 +34,16 @@ import org.jspecify.annotations.Nullable;
  *         old/                          collects the old files; renamed when it has them all
  *     recovering                        the commit record: the name for the old files, and the path of the log
  *     before-recover-&lt;time&gt;/member/     the old files after a recovery, as a data directory
- * &lt;data-dir&gt;/old-&lt;n&gt;/member/            the old files after a restore; a separate log goes to &lt;wal-dir&gt;.old-&lt;n&gt;
+ * &lt;data-dir&gt;/old-&lt;n&gt;/member/            the old files after a restore
+ * &lt;wal-dir&gt;.old-&lt;n&gt;/                    the same for a separate log
  * </pre>
  *
  * <p>A separate log is exchanged in the same way within its own directory. Neither directory is renamed: it may be a
  * mount point, and a server that finds no {@code member} would bootstrap an empty cluster. If {@code member/wal} is a
  * mount point or a link, the record names it {@code wal/.}, because the mounts may differ at the next attempt.
  *
- * <p><b>Crash.</b> Before the commit record exists, a server finds the old files, or refuses to start if there are none. While it exists, no server starts,
- * and {@link #finish} continues from any step.
+ * <p><b>Crash.</b> Before the commit record exists, a server finds the old files, or refuses to start if there are
+ * none. While it exists, no server starts, and {@link #finish} continues from any step.
  */
 public final class FileExchange implements AutoCloseable {
     private static final String SET_ASIDE = "before-recover-";

@@ -97,7 +97,9 @@ public final class Logs {
         }
     }
 
-    /** Silences the output meanwhile. It is for a tool that runs a part of the server's start only to see it succeed. */
+    /**
+     * Silences the output meanwhile. It is for a tool that runs a part of the server's start only to see it succeed.
+     */
     public static void quietly(Runnable work) {
         QUIET.incrementAndGet();
         try {
