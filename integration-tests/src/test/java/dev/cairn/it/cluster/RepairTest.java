@@ -207,6 +207,9 @@ class RepairTest {
                     .startsWith("503")
                     .contains("quorum without this member");
             assertThat(Http.request(damaged, "GET", pages + "/metrics", "")).contains("cairn_repair_active 1");
+            assertThat(Http.request(damaged, "POST", damaged.peerUrl() + "/leases", ""))
+                    .as("to a follower, 404 would mean that its lease has ended")
+                    .startsWith("503");
             damaged.kill();
             end.join();
 

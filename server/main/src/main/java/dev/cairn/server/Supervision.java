@@ -141,6 +141,8 @@ public final class Supervision implements Supervisor.Host {
             metricsPort.serveMetrics();
             if (listens) {
                 Router routes = transport.routes(supervisor::presence);
+                // Peers may still take this member for their leader, and to them 404 means that a lease has ended.
+                routes.under("/", _ -> completedFuture(HttpResponse.plain(503, "the member is stopped\n")));
                 PeerPort port = PeerPort.bind(config, loops, tls.listeners(), () -> routes, () -> null);
                 opened.push(() -> port.stop(Duration.ZERO));
                 port.serve();

@@ -16,6 +16,7 @@ import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.cairn.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.cairn.proto.leasepb.LeaseInternalRequest;
 import dev.cairn.proto.leasepb.LeaseInternalResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -123,6 +124,12 @@ public final class ForwardedLeases implements LeaderLessor {
         }.send();
     }
 
+    /** A proxy, or a stopped member of an earlier build, has that status for a path that it does not know. */
+    private static boolean isLeaseUnknown(PeerClient.Reply reply) {
+        return reply.status() == NOT_FOUND
+                && new String(reply.body(), StandardCharsets.UTF_8).contains(LeaseForwarding.NOT_FOUND);
+    }
+
     private abstract class LeaseRequest<V> extends LeaderRequests.Request {
         private final Completion<V> completion;
 
@@ -148,7 +155,7 @@ public final class ForwardedLeases implements LeaderLessor {
                 completion.fail(EtcdError.RESPONSE_TOO_LARGE);
                 return true;
             }
-            if (reply == null || (reply.status() != OK && reply.status() != NOT_FOUND)) {
+            if (reply == null || (reply.status() != OK && !isLeaseUnknown(reply))) {
                 return false;
             }
             try {

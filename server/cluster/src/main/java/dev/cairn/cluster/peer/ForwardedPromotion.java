@@ -64,7 +64,7 @@ final class ForwardedPromotion implements Promotion {
     private static @Nullable EtcdError refusal(PeerClient.Reply reply) {
         String text = new String(reply.body(), StandardCharsets.UTF_8);
         return switch (reply.status()) {
-            case 404 -> EtcdError.MEMBER_NOT_FOUND;
+            case 404 -> text.contains("ID not found") ? EtcdError.MEMBER_NOT_FOUND : null;
             case 412 ->
                 text.contains(EtcdError.LEARNER_NOT_READY.message())
                         ? EtcdError.LEARNER_NOT_READY

@@ -44,6 +44,8 @@ public final class LeaseForwarding {
     static final String RENEW = "/leases";
     static final String TIME_TO_LIVE = "/leases/internal";
 
+    static final String NOT_FOUND = "lease not found";
+
     /** Only Cairn has this path; see {@link HeldRenewals}. */
     static final String HELD = "/leases/held";
 
@@ -207,7 +209,7 @@ public final class LeaseForwarding {
     }
 
     private static CompletionStage<HttpResponse> notFound() {
-        return error(404, "lease not found");
+        return error(404, NOT_FOUND);
     }
 
     private static CompletionStage<HttpResponse> notPrimary(int status) {
