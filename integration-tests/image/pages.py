@@ -28,8 +28,10 @@ def read_runbooks(deployment):
     if not typed:
         return {}
     printed = re.compile("|".join(map(re.escape, typed)))
+    manual = REPOSITORY / "docs/operate"
+    sections = read_page(manual / "runbooks.md") | read_page(manual / "restore.md")
     return {title: [printed.sub(lambda match: typed[match[0]], block) for block in blocks]
-            for title, blocks in read_page(REPOSITORY / "docs/operate/runbooks.md").items()}
+            for title, blocks in sections.items()}
 
 
 def join_blocks(blocks):

@@ -115,12 +115,13 @@ class StaticPodTest(ContainerTest):
             if number == 0:
                 node.shell("static-pod start", "static-pod etcdutl member wait", "static-pod etcdctl put key saved")
             else:
-                node.shell(*RUNBOOKS["Replace a member"][1:])
+                node.shell("static-pod etcdutl member add | static-pod set", "static-pod start",
+                           "static-pod etcdutl member promote", "static-pod etcdutl member wait")
 
     def assert_whole(self, value):
         """Returns the revision."""
         first = self.nodes[0]
-        self.assertEqual(first.shell("static-pod etcdctl member list").count(", false\n"), 3)
+        wait_for("three voters", lambda: first.shell("static-pod etcdctl member list").count(", false\n") == 3)
         for address in ADDRESSES:
             found = first.shell(f"ETCDCTL_ENDPOINTS=https://{address}:2379 static-pod etcdctl get key")
             self.assertEqual(found, f"key\n{value}\n")
@@ -158,23 +159,23 @@ class StaticPodTest(ContainerTest):
         first.shell(PAGE["Move from etcd to Cairn"][0], "static-pod etcdctl put key later")
         first.shell(*PAGE["Install"])
         with writing("podman", "exec", second.name, *ETCDCTL, *kubeadm.etcdctl_flags(ADDRESSES[1])):
-            self.assertRegex(first.shell(*RUNBOOKS["Replace a member"]), "(?s)Removed member.*old-1.*is a voter")
+            self.assertRegex(first.shell(*RUNBOOKS["Replace a member"]), "(?s)Removed member.*old-1.*Added member")
         revision = self.assert_whole("later")
 
         for node in first, third:
             node.shell("static-pod stop")
         shutil.rmtree(first.data / "member")
-        self.assertIn("Recovered /var/lib/etcd", second.shell(*RUNBOOKS["Lost quorum"]))
+        *recover, replace = RUNBOOKS["From what has survived"]
+        self.assertIn("Recovered /var/lib/etcd", second.shell(*recover))
         for node in first, third:
-            node.shell(*RUNBOOKS["Replace a member"])
+            node.shell(replace)
         recovered = self.assert_whole("later")
         self.assertGreaterEqual(recovered, revision + 1_000_000_000)
 
-        show, restore, start, check = RUNBOOKS["Restore"]
-        seen = max(int(node.shell(show).split()[-1]) for node in self.nodes)
+        stop, restore, start, check = RUNBOOKS["To a point in time"][2:]
         for node in self.nodes:
             shutil.copy(first.root / "before-cairn.db", node.root / "backup.db")
-            node.shell(restore, SEEN=str(seen), BACKUP="backup.db", MEMBERS=",".join(MEMBERS))
+            node.shell(stop, restore, POINT="backup.db")
         for node in self.nodes:
             node.shell(start)
         first.shell(check)

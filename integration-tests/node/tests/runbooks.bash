@@ -95,22 +95,21 @@ lose_quorum() {
     for pod in etcd-{0,2}; do rm -r "$(data_of "$pod")"; done
     kubectl apply -f "$MANIFEST"
     for pod in etcd-{0,2}; do within 300 has_logged "$pod" 'has no leader'; done
-    POD=etcd-1 follow 'runbooks/Lost quorum.1' | grep -E " revision: +$before\$"
+    POD=etcd-1 follow 'runbooks/From what has survived.1' | grep -E " revision: +$before\$"
     delete_volume etcd-2
-    POD=etcd-1 OTHERS='etcd-0 etcd-2' follow 'runbooks/Lost quorum.2' 'page/Lost quorum and restore.'{1,2}
+    POD=etcd-1 OTHERS='etcd-0 etcd-2' follow 'runbooks/From what has survived.2' 'page/Lost quorum and restore.'{1,2}
     check_whole 3 later
     [ "$(revision)" -ge $((before + 1000000000)) ]
 }
 
 restore() {
-    local before seen pod
+    local before pod steps='runbooks/To a point in time'
     before=$(revision)
-    for pod in etcd-{0,1,2}; do POD=$pod follow runbooks/Restore.1; done >revisions
-    seen=$(awk '/ revision: / { print $2 }' revisions | sort -n | tail -n 1)
-    for pod in etcd-{0,1,2}; do POD=$pod SEEN=$seen follow 'page/Lost quorum and restore.3' runbooks/Restore.2; done
+    POD=etcd-0 follow "$steps.3"
+    for pod in etcd-{0,1,2}; do POD=$pod follow 'page/Lost quorum and restore.3' "$steps.4"; done
     # The runbook has its reader start each member, so the second start must change nothing.
-    POD=etcd-0 follow runbooks/Restore.{3,3}
-    POD=etcd-0 within 300 follow runbooks/Restore.4
+    POD=etcd-0 follow "$steps".{5,5}
+    POD=etcd-0 within 300 follow "$steps.6"
     check_whole 3 saved
     [ "$(revision)" -gt "$before" ]
 }

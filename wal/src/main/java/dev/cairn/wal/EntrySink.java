@@ -24,4 +24,22 @@ public interface EntrySink {
      * snapshot at that index, which a leader sent. The next entry is again the first one after that index.
      */
     void restart();
+
+    /** A sink that passes the log to this one, and then to the other. */
+    default EntrySink andThen(EntrySink other) {
+        EntrySink first = this;
+        return new EntrySink() {
+            @Override
+            public void entry(Entry entry) {
+                first.entry(entry);
+                other.entry(entry);
+            }
+
+            @Override
+            public void restart() {
+                first.restart();
+                other.restart();
+            }
+        };
+    }
 }

@@ -1,15 +1,16 @@
 package dev.cairn.it.backup;
 
+import static dev.cairn.it.process.Programs.ours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.backup.archive.Target;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
-import dev.cairn.it.cluster.QuickElection;
 import dev.cairn.it.crash.DataFiles;
-import dev.cairn.it.kit.StubClient;
+import dev.cairn.it.kit.ProcessCluster;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
-import dev.cairn.it.process.Programs;
+import dev.cairn.it.process.FakeClock;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Seed;
 import dev.cairn.testing.Volume;
@@ -18,8 +19,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -27,167 +30,251 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: whichever disasters follow each other within a minute, no revision repeats, no empty cluster begins, every
- * write up to the chosen point is there, and the backups go on. Method: one member, and a model of its keys.
+ * Goal: whichever disasters follow each other within a minute, no revision repeats, no second or empty cluster serves,
+ * every write that a source still had up to the chosen point is there, and the backups go on. Method: three members, a
+ * {@link SteadyWriter}, and both procedures of the manual, whose commands are killed at their fail points.
  */
-@Timeout(600)
+@Timeout(1800)
 class DisastersTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final List<FailPoint> KILLS =
             List.of(FailPoint.RECOVER_BEFORE_STAGE, FailPoint.RECOVER_BEFORE_COMMIT, FailPoint.RECOVER_BEFORE_EXCHANGE);
+    private static final List<FailPoint> KILLS_OF_REPLACE =
+            List.of(FailPoint.REPAIR_BEFORE_SET_ASIDE, FailPoint.REPAIR_BEFORE_SAVE_ID);
+    private static final List<String> CLOCK_STEPS = List.of("+0h", "-1h", "+1h", "-2d", "+2d");
 
     private enum Way {
+        /** The other two keep their disks, and must not serve again. */
         RECOVER,
         /** From the directory as it was before the cluster's first start. */
         RECOVER_UNSTARTED,
-        /** From the directory as it was before the cluster's last write. */
+        /** From a member that has missed the last writes. */
         RECOVER_STALE,
         RESTORE_POINT,
-        /** From the first exported file, onto an empty disk. */
+        /** From the first exported file, onto empty disks. */
         RESTORE_OLD_FILE
     }
 
     private record Export(Path file, List<String> keys) {}
 
-    @TempDir
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
-    private final List<String> keys = new ArrayList<>();
     private final List<Export> exports = new ArrayList<>();
     private Path backups;
-    private Path settings;
-    private ServerProcess server;
-    private long seen;
+    private ProcessCluster cluster;
+    private SteadyWriter writer;
+    private Map<String, String> clock = Map.of();
+
+    /** The keys that must be there, and those that a restore must have taken back. */
+    private List<String> kept = List.of();
+
+    private List<String> undone = List.of();
+
+    /** The member from which the next recovery starts, and whether the others wait for their replacement. */
+    private int survivor;
+
+    private boolean isAlone;
     private int disasters;
 
     @BeforeEach
     void prepare() throws IOException {
         backups = Files.createDirectory(directory.resolve("backups"));
-        server = ServerProcess.prepare(
-                        Programs.ours(), directory.resolve("m"), QuickElection.and("--backup-dir=" + backups))
-                .reserve();
-        settings = Files.write(
-                directory.resolve("etcd.yml"),
-                List.of(
-                        "name: default",
-                        "data-dir: " + server.dataDirectory(),
-                        "initial-advertise-peer-urls: " + server.peerUrl(),
-                        "backup-dir: " + backups));
+        cluster = ProcessCluster.unstarted(directory, List.of("--backup-dir=" + backups), ours(), ours(), ours());
+        for (int member = 0; member < 3; member++) {
+            Files.write(
+                    settings(member),
+                    List.of(
+                            "name: m" + member,
+                            "data-dir: " + data(member),
+                            "initial-advertise-peer-urls: "
+                                    + cluster.member(member).peerUrl(),
+                            "backup-dir: " + backups));
+        }
+        writer = new SteadyWriter(cluster.targets());
     }
 
     @AfterEach
     void stop() {
-        server.close();
+        writer.close();
+        cluster.close();
     }
 
     @Test
+    @MostlyWaits
     void shouldComeThroughKnownDisasters() throws IOException {
         suffer(Way.RESTORE_POINT, null);
         suffer(Way.RECOVER_UNSTARTED, FailPoint.RECOVER_BEFORE_EXCHANGE);
         suffer(Way.RESTORE_OLD_FILE, FailPoint.RECOVER_BEFORE_STAGE);
-        startAndCheck();
+        startAndCheck(null);
     }
 
     @Test
     @Tag("generated")
+    @MostlyWaits
     void shouldComeThroughRandomDisasters() {
-        Seed.forEach(1, random -> {
-            suffer(Way.RESTORE_POINT, null);
-            for (int i = 0; i < Volume.of(12); i++) {
-                FailPoint kill = random.nextBoolean() ? KILLS.get(random.nextInt(KILLS.size())) : null;
-                suffer(Way.values()[random.nextInt(Way.values().length)], kill);
-            }
-            startAndCheck();
-        });
+        Seed.forEach(1, random -> sufferMany(random, Volume.of(8)));
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("faults")
+    void shouldComeThroughRandomDisastersWhileTheClockSteps() throws IOException {
+        clock = FakeClock.variables(Files.writeString(directory.resolve("clock"), "+0h\n"));
+        cluster.members().forEach(member -> member.withVariables(clock));
+        Seed.forEach(1, random -> sufferMany(random, 8));
+    }
+
+    private void sufferMany(RandomGenerator random, int count) throws IOException {
+        suffer(Way.RESTORE_POINT, null);
+        for (int i = 0; i < count; i++) {
+            String step = CLOCK_STEPS.get(random.nextInt(CLOCK_STEPS.size()));
+            FailPoint kill = random.nextBoolean() ? KILLS.get(random.nextInt(KILLS.size())) : null;
+            Way way = Way.values()[random.nextInt(Way.values().length)];
+            System.out.println("next: " + way + ", killed at " + kill + ", clock at " + step);
+            Files.writeString(directory.resolve("clock"), step + "\n");
+            suffer(way, kill);
+        }
+        startAndCheck(null);
     }
 
     /** Runs the cluster for a while, and brings it back. It is stopped before and after. */
     private void suffer(Way way, @Nullable FailPoint kill) throws IOException {
-        Path data = server.dataDirectory();
         Path copy = directory.resolve("copy-" + ++disasters);
         if (way == Way.RECOVER_UNSTARTED) {
-            DataFiles.copy(data, copy);
+            DataFiles.copy(data(survivor), copy);
         }
-        startAndCheck();
-        long point = seen;
-        List<String> keysOfPoint = List.copyOf(keys);
+        long first = startAndCheck(kill == null ? null : KILLS_OF_REPLACE.get(disasters % KILLS_OF_REPLACE.size()));
+        long point = awaitBackedUp();
         if (way == Way.RECOVER_STALE) {
-            server.terminate(LIMIT);
-            DataFiles.copy(data, copy);
-            server.start();
+            cluster.member(survivor).kill();
         }
-        write();
-        server.kill();
-        if (Files.exists(copy) || way == Way.RESTORE_OLD_FILE) {
-            Directories.deleteTree(data);
+        long last = awaitBackedUp();
+        cluster.members().forEach(ServerProcess::kill);
+        for (int member = 0; member < 3; member++) {
+            if (switch (way) {
+                case RECOVER, RESTORE_POINT -> false;
+                case RECOVER_STALE -> member != survivor;
+                case RECOVER_UNSTARTED, RESTORE_OLD_FILE -> true;
+            }) {
+                Directories.deleteTree(data(member));
+            }
         }
-        if (Files.exists(copy)) {
-            Files.move(copy, data);
+        if (way == Way.RECOVER_UNSTARTED) {
+            Files.move(copy, data(survivor));
         }
         switch (way) {
-            case RECOVER, RECOVER_UNSTARTED, RECOVER_STALE ->
-                run(kill, "recover", "--yes", data.toString(), "--backups=" + backups);
+            case RECOVER, RECOVER_UNSTARTED, RECOVER_STALE -> {
+                run(kill, survivor, "recover", "--yes", data(survivor).toString(), "--backups=" + backups);
+                kept = and(kept, writer.keys(first, last));
+                isAlone = true;
+            }
             case RESTORE_POINT -> {
                 Path file = directory.resolve(disasters + ".db");
-                run(null, "backup", "export", backups.toString(), file.toString(), "--to-revision=" + point);
-                exports.add(new Export(file, keysOfPoint));
-                restore(exports.getLast(), kill);
+                run(null, 0, "backup", "export", backups.toString(), file.toString(), "--to-revision=" + point);
+                exports.add(new Export(file, and(kept, writer.keys(first, point))));
+                restore(exports.getLast(), kill, writer.keys(point + 1, last));
             }
-            case RESTORE_OLD_FILE -> restore(exports.getFirst(), kill);
+            case RESTORE_OLD_FILE -> restore(exports.getFirst(), kill, writer.keys(first, last));
         }
     }
 
-    private void restore(Export export, @Nullable FailPoint kill) throws IOException {
-        run(kill, "member", "restore", export.file().toString(), "--config-file=" + settings);
-        keys.clear();
-        keys.addAll(export.keys());
+    private void restore(Export export, @Nullable FailPoint kill, List<String> later) throws IOException {
+        survivor = disasters % 3;
+        for (int member = 0; member < 3; member++) {
+            String file = export.file().toString();
+            run(
+                    member == survivor ? kill : null,
+                    member,
+                    "member",
+                    "restore",
+                    file,
+                    "--config-file=" + settings(member));
+        }
+        kept = export.keys();
+        undone = later;
     }
 
     /** Runs the tool to its end, after a first run that is killed at the fail point. */
-    private void run(@Nullable FailPoint kill, String... arguments) throws IOException {
+    private void run(@Nullable FailPoint kill, int member, String... arguments) throws IOException {
         if (kill != null) {
-            boolean hadData = Files.exists(server.dataDirectory());
-            List<String> command = Stream.concat(
-                            Stream.of(Programs.ours().resolveSibling("etcdutl").toString()), Stream.of(arguments))
-                    .toList();
-            Command.Result killed = Command.start(
-                            command, Map.of("GOFAIL_FAILPOINTS", kill.etcdName() + "=panic"), directory)
-                    .input("")
-                    .await(LIMIT);
-            assertThat(killed.err()).contains("failpoint panic");
-            if (!hadData) {
-                assertThat(server.tryStart(LIMIT))
+            boolean hadData = Files.exists(data(member));
+            Map<String, String> variables = new HashMap<>(clock);
+            variables.put("GOFAIL_FAILPOINTS", kill.etcdName() + "=panic");
+            assertThat(inOwnProcess(variables, arguments).err()).contains("failpoint panic");
+            if (!hadData && KILLS.contains(kill)) {
+                assertThat(cluster.member(member).tryStart(LIMIT))
                         .as("the reason for which no empty cluster begins")
                         .isNotNull();
-                assertThat(server.log())
+                assertThat(cluster.member(member).log())
                         .containsPattern("restore of the data directory was (interrupted|not finished)");
             }
         }
-        Etcdutl.ours(arguments).success();
+        (clock.isEmpty() ? Etcdutl.ours(arguments) : inOwnProcess(clock, arguments)).success();
     }
 
-    private void startAndCheck() {
-        server.start();
-        try (StubClient client = StubClient.retrying(server)) {
-            assertThat(client.revision())
-                    .as("the revision after disaster %d", disasters)
-                    .isGreaterThan(seen);
-            assertThat(client.values("key/", "key0")).containsExactlyInAnyOrderElementsOf(keys);
-        }
-        write();
-        assertThat(Etcdutl.ours("backup", "verify", backups.toString()).success())
-                .startsWith("restored revision " + seen);
+    private Command.Result inOwnProcess(Map<String, String> variables, String... arguments) {
+        List<String> command = and(List.of(ours().resolveSibling("etcdutl").toString()), List.of(arguments));
+        return Command.start(command, variables, directory).input("").await(LIMIT);
     }
 
-    private void write() {
-        String key = "key/" + seen;
-        try (StubClient client = StubClient.retrying(server)) {
-            seen = client.put(key, key);
+    /** Returns a revision below all that the cluster has given to the writer. */
+    private long startAndCheck(@Nullable FailPoint kill) throws IOException {
+        long first = writer.revision() + 1;
+        if (isAlone) {
+            cluster.start(survivor);
+            replace((survivor + 1) % 3, kill);
+            replace((survivor + 2) % 3, null);
+            isAlone = false;
+        } else {
+            cluster.start(0, 1, 2);
         }
-        keys.add(key);
-        new Backups(backups).awaitReached(new Target.AtRevision(seen), server);
+        awaitBackedUp();
+        for (int member = 0; member < 3; member++) {
+            assertThat(cluster.values(member, SteadyWriter.PREFIX))
+                    .as("the keys after disaster %d", disasters)
+                    .containsAll(kept)
+                    .noneMatch(undone::contains);
+        }
+        run(null, 0, "backup", "verify", backups.toString());
+        return first;
+    }
+
+    private void replace(int member, @Nullable FailPoint kill) throws IOException {
+        String endpoints = "--endpoints=" + String.join(",", cluster.targets());
+        run(kill, member, "member", "replace", "--config-file=" + settings(member), endpoints);
+        cluster.start(member);
+        cluster.member(member)
+                .await(
+                        "its promotion",
+                        LIMIT,
+                        () -> !cluster.client(member).status().getIsLearner());
+    }
+
+    private long awaitBackedUp() {
+        long revision = writer.awaitWrite();
+        ProcessCluster.poll("the backup of revision " + revision)
+                .ignoreExceptions()
+                .until(() -> new Backups(backups)
+                                .find(new Target.AtRevision(revision))
+                                .revision()
+                        == revision);
+        return revision;
+    }
+
+    private Path data(int member) {
+        return cluster.member(member).dataDirectory();
+    }
+
+    private Path settings(int member) {
+        return directory.resolve("m" + member + ".yml");
+    }
+
+    private static List<String> and(List<String> first, List<String> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 }

@@ -241,7 +241,7 @@ class RecoverFilesTest {
 
             assertThat(recover(data, "--yes", "--without-log", PEER_URL + server.peerUrl())
                             .success())
-                    .contains("Writes that the cluster has acknowledged after term 2");
+                    .contains("writes that the cluster has acknowledged after term 2");
             assertServes(server);
             assertThat(server.ctl("member", "list").success()).contains(server.peerUrl());
         }

@@ -7,15 +7,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.FakeClock;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -78,25 +76,11 @@ class HostTroubleTest {
         assertThat(ctl(server, "endpoint", "status")).contains(server.target());
     }
 
-    /** libfaketime gives one process another wall clock. */
     @Test
     void shouldAddAMemberAfterItsClockWasSetBack() throws IOException {
-        Optional<Path> library;
-        try (Stream<Path> places = Files.list(Path.of("/usr/lib"))) {
-            library = places.map(place -> place.resolve("faketime/libfaketimeMT.so.1"))
-                    .filter(Files::exists)
-                    .findFirst();
-        }
-        assumeTrue(library.isPresent(), "Skipped: needs libfaketime");
         Path clock = Files.writeString(directory.resolve("clock"), "+1h\n");
         try (ProcessCluster cluster = ProcessCluster.unstarted(directory, List.of(), ours(), ours())) {
-            cluster.member(0)
-                    .withVariables(Map.of(
-                            "LD_PRELOAD", library.get().toString(),
-                            "FAKETIME_TIMESTAMP_FILE", clock.toString(),
-                            "FAKETIME_CACHE_DURATION", "1",
-                            "FAKETIME_DONT_FAKE_MONOTONIC", "1",
-                            "FAKETIME_FORCE_MONOTONIC_FIX", "0"));
+            cluster.member(0).withVariables(FakeClock.variables(clock));
             cluster.start(0, 1);
             cluster.ctlUntilDone(0, "put", "k", "v");
 

@@ -158,11 +158,7 @@ class LostDirectoryTest {
     private static void assertRefused(ProcessCluster cluster, int number, String id) {
         ServerProcess member = cluster.member(number);
         assertThat(member.tryStart(LIMIT)).endsWith("ended before it was ready, exit code 1");
-        assertThat(member.log())
-                .contains(
-                        "member " + id + " is refused",
-                        "etcdctl member remove " + id + ", etcdctl member add m" + number + " --peer-urls="
-                                + member.peerUrl());
+        assertThat(member.log()).contains("member " + id + " is refused", "etcdutl member replace");
     }
 
     private static void restore(ProcessCluster cluster, int number, Path backup) {

@@ -114,8 +114,7 @@ class MembershipChangeTest {
             assertThat(cluster.member(2).tryStart(Duration.ofSeconds(30))).isNotNull();
             assertThat(cluster.member(2).logTail())
                     .contains("member " + id + " has already been bootstrapped")
-                    .contains("etcdctl member remove " + id + ", etcdctl member add m2 --peer-urls="
-                            + cluster.member(2).peerUrl());
+                    .contains("etcdutl member replace");
             cluster.changeUntilDone("member", "remove", id);
             join(cluster, 2);
             assertThat(cluster.values(2, "k")).containsExactly("v");

@@ -68,12 +68,14 @@ class RecoverTest {
             // One directory at a time, as on separate machines.
             String alone = recover(data(cluster, 1)).success();
             assertThat(alone)
+                    .as("a plan fits on one screen")
+                    .matches(text -> text.lines().count() <= 24)
                     .contains("(m1, voter)", "No usable directory was given of: m0, m2.", "Nothing was changed");
             assertThat(number(alone, "position: term \\d+, index "))
                     .isGreaterThan(number(alone, "applied: index "))
                     .isGreaterThan(number(recover(data(cluster, 2)).success(), "position: term \\d+, index "));
             String output = recover("--yes", data(cluster, 2), data(cluster, 1)).success();
-            assertThat(output).contains("No acknowledged write", "Recovered " + data(cluster, 1));
+            assertThat(output).contains("Lost: no acknowledged write", "Recovered " + data(cluster, 1));
             assertThat(recover(data(cluster, 1), data(cluster, 2)).err()).contains("of different clusters");
             assertThat(Etcdutl.ours("check", setAside(cluster.member(1))).success())
                     .contains("sound");
@@ -141,28 +143,22 @@ class RecoverTest {
             assertThat(both.err()).contains("the directories contradict each other");
             assertThat(recover(server.dataDirectory().toString()).success())
                     .contains("it may have been emptied or restored")
-                    .doesNotContain("No acknowledged write");
+                    .doesNotContain("no acknowledged write");
         }
     }
 
-    /** Runs the steps that the output has for this member. */
+    /** Runs the command that the output has for the other members. */
     private static void rejoin(ProcessCluster cluster, int member, String output) {
-        List<String> steps = output.lines()
-                .dropWhile(line -> !line.startsWith("To add m" + member))
-                .skip(1)
-                .limit(4)
-                .map(String::strip)
-                .toList();
-        runPrinted(steps.get(0).replace("DATA_DIR", data(cluster, member)));
-        String members = runPrinted(steps.get(1)).split("\"", -1)[1];
-        cluster.member(member)
-                .withFlags("--name=m" + member, "--initial-cluster-state=existing", "--initial-cluster=" + members);
+        String printed = output.lines().toList().getLast().replace("  etcdutl ", "");
+        String settings = " --name=m%d --data-dir=%s --initial-advertise-peer-urls=%s"
+                .formatted(member, data(cluster, member), cluster.member(member).peerUrl());
+        assertThat(Etcdutl.ours((printed + settings).split(" ")).success()).contains("Nothing to remove", "old-1");
         cluster.start(member);
-        assertThat(runPrinted(steps.get(3))).contains(cluster.id(member), "is a voter");
-    }
-
-    private static String runPrinted(String line) {
-        return Etcdutl.ours(line.replaceAll("^etcdutl | +#.*", "").split(" ")).success();
+        cluster.member(member)
+                .await(
+                        "its promotion",
+                        LIMIT,
+                        () -> !cluster.client(member).status().getIsLearner());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.cairn.it.operations;
 
+import static dev.cairn.it.operations.RunbookPage.TO_A_POINT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,7 +8,6 @@ import dev.cairn.backup.archive.Target;
 import dev.cairn.it.backup.Backups;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
-import dev.cairn.it.process.Programs;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -26,9 +27,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: the commands of {@code docs/operate/backup.md} work as they are printed, also for a second restore. Method:
- * three {@link Machine}s share a backup directory, and every block of commands on the page is run, with the runbooks to
- * which it refers.
+ * Goal: the commands that check the backups and restore a point in time work as they are printed, also for a second
+ * restore. Method: three {@link Machine}s share a backup directory.
  */
 @Timeout(600)
 class BackupManualTest {
@@ -44,7 +44,10 @@ class BackupManualTest {
     @BeforeEach
     void bootstrapCluster() throws IOException {
         runbooks = RunbookPage.read();
-        blocks = RunbookPage.blocks(Files.readString(Programs.repository().resolve("docs/operate/backup.md")));
+        blocks = Stream.concat(
+                        Stream.of(RunbookPage.read("docs/operate/backup.md").commands("check-the-backups")),
+                        Objects.requireNonNull(runbooks.sections().get(TO_A_POINT)).stream())
+                .toList();
         for (String name : List.of("a", "b", "c")) {
             machines.add(new Machine(directory, name));
         }
@@ -55,6 +58,7 @@ class BackupManualTest {
         for (Machine machine : machines) {
             machine.install(authority, members, endpoints);
             machine.export("BACKUPS", backups.toString());
+            machine.export("POINT", "point.db");
             machine.export("CAIRN_PROFILE", "small");
             machine.run("printf '%s\\n' ETCD_BACKUP_DIR=$BACKUPS >>settings").success();
         }
@@ -69,7 +73,7 @@ class BackupManualTest {
 
     @Test
     void shouldRestoreAPointInTimeAndLeaveTheCronJobWorking() throws IOException {
-        assertThat(blocks).hasSize(3);
+        assertThat(blocks).hasSize(7);
         Machine first = machines.get(0);
         // The archive of a cluster continues across a failover.
         awaitBackedUp("before the failover");
@@ -92,13 +96,11 @@ class BackupManualTest {
         for (Machine other : machines.subList(1, 3)) {
             Files.copy(first.directory.resolve("point.db"), other.directory.resolve("point.db"));
         }
-        List<String> restore = Objects.requireNonNull(runbooks.sections().get("restore"));
-        String preamble = runbooks.preamble() + "BACKUP=point.db SEEN=exported\n";
-        for (String block : restore.subList(0, 3)) {
-            Parallel.forEach(machines, machine -> machine.run(preamble + block).success());
+        for (int number : List.of(3, 4, 5)) {
+            Parallel.forEach(machines, machine -> step(number, machine).success());
         }
         String firstRevision = exported.replaceAll("(?s).*begins at revision (\\d+).*", "$1");
-        first.run(preamble + restore.get(3)).success();
+        step(6, first).success();
         String revision =
                 first.run("etcdctl get key -w fields | grep '\"Revision'").success();
         assertThat(Long.parseLong(revision.replaceAll("\\D", ""))).isGreaterThan(Long.parseLong(firstRevision));
@@ -127,6 +129,6 @@ class BackupManualTest {
     }
 
     private Command.Result step(int number, Machine machine) {
-        return machine.run(blocks.get(number));
+        return machine.run(runbooks.preamble() + blocks.get(number));
     }
 }

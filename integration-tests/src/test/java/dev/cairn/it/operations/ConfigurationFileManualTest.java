@@ -1,7 +1,10 @@
 package dev.cairn.it.operations;
 
+import static dev.cairn.it.operations.RunbookPage.FROM_SURVIVORS;
+import static dev.cairn.it.operations.RunbookPage.TO_A_POINT;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.testing.tls.Authority;
@@ -96,12 +99,11 @@ class ConfigurationFileManualTest {
         shell(a, runbooks.commands("no-compaction"));
         assertThat(a.log()).contains("\"auto-compaction-retention\":\"1h0m0s\"");
 
-        WritingClient.during(a, () -> assertThat(replace(c)).contains("Removed member", "is a voter"));
+        WritingClient.during(a, () -> assertThat(replace(c)).contains("Removed member", "Added member"));
         assertWhole("saved");
 
         shell(a, "etcdctl put /app/key later");
-        List<String> force = Objects.requireNonNull(
-                RunbookPage.read("docs/operate/lost-quorum.md").sections().get("a-forced-cluster"));
+        List<String> force = Objects.requireNonNull(runbooks.sections().get("a-forced-cluster"));
         Parallel.forEach(machines, machine -> shell(machine, force.get(0)));
         assertThat(shell(a, force.get(1))).hasLineCount(1);
         shell(a, force.get(2));
@@ -110,8 +112,8 @@ class ConfigurationFileManualTest {
         shell(a, "systemctl restart etcd");
         assertWhole("later");
 
-        Parallel.forEach(machines, machine -> shell(machine, runbook("lost-quorum", 0)));
-        shell(b, runbook("lost-quorum", 1) + runbook("lost-quorum", 2));
+        Parallel.forEach(machines, machine -> shell(machine, runbook(FROM_SURVIVORS, 0)));
+        shell(b, runbook(FROM_SURVIVORS, 1) + runbook(FROM_SURVIVORS, 2));
         replace(a);
         replace(c);
         assertWhole("later");
@@ -123,20 +125,19 @@ class ConfigurationFileManualTest {
     }
 
     private String replace(Machine machine) {
-        return shell(machine, runbook("replace-a-member", 0))
-                + shell(machine, runbook("replace-a-member", 1))
-                + shell(machine, runbook("replace-a-member", 2));
+        String printed = shell(machine, runbook("replace-a-member", 0) + runbook("replace-a-member", 1));
+        await().atMost(Machine.LIMIT)
+                .pollInSameThread()
+                .until(() -> !shell(machine, runbook("replace-a-member", 2)).contains(", true"));
+        return printed;
     }
 
     private void restore() {
-        Parallel.forEach(machines, machine -> shell(machine, "systemctl stop etcd"));
-        String seen = shell(a, runbook("restore", 0)).replaceAll("\\D", "");
-        for (Machine machine : machines) {
-            machine.export("SEEN", seen);
-            machine.export("BACKUP", a.directory.resolve("before-upgrade.db").toString());
+        String file = a.directory.resolve("before-upgrade.db").toString();
+        machines.forEach(machine -> machine.export("POINT", file));
+        for (int step : List.of(2, 3, 4)) {
+            Parallel.forEach(machines, machine -> shell(machine, runbook(TO_A_POINT, step)));
         }
-        Parallel.forEach(machines, machine -> shell(machine, runbook("restore", 1)));
-        Parallel.forEach(machines, machine -> shell(machine, runbook("restore", 2)));
     }
 
     private void enableAndDisableUsers() throws IOException {

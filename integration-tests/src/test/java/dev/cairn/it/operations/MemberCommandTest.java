@@ -84,7 +84,6 @@ class MemberCommandTest {
                             .err())
                     .contains("cannot write the settings");
             assertRefused("promote --wait=0s" + self, "has not started");
-
             lost.withFlags(
                             "--name=m2",
                             "--initial-cluster-state=existing",
@@ -94,6 +93,20 @@ class MemberCommandTest {
             assertThat(member("promote m2" + endpoints).success())
                     .isEqualTo(promoted)
                     .doesNotContain(oldId);
+            assertThat(member("wait" + endpoints).success().lines())
+                    .hasSize(3)
+                    .allMatch(line -> line.endsWith("serves."));
+
+            // In one step, with flags that would bootstrap a cluster or force one.
+            String replace = "replace --timeout=1ms --data-dir=" + lost.dataDirectory() + self;
+            assertRefused(replace, "in use by etcd");
+            lost.kill();
+            assertThat(member(replace).success()).contains("Removed member", "old-2", "Added member");
+            assertThat(member(replace).success()).contains("Added member").doesNotContain("old-");
+            lost.withProgram(Programs.ours())
+                    .withFlags(cluster.flags(2, "new", "--force-new-cluster"))
+                    .start();
+            lost.await("its promotion", Machine.LIMIT, () -> lost.log().contains("this member votes"));
             assertThat(member("wait" + endpoints).success().lines())
                     .hasSize(3)
                     .allMatch(line -> line.endsWith("serves."));

@@ -1,5 +1,6 @@
 package dev.cairn.it.operations;
 
+import static dev.cairn.it.operations.RunbookPage.TO_A_POINT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -160,16 +162,15 @@ class ProductionGuideTest {
         repeatStep(first(), "doctor");
     }
 
-    private void restore() {
+    private void restore() throws IOException {
         String time = Instant.now().toString();
         admin.shell("etcdctl put /app/key spoilt");
-        String export = page.commands("backup export").replaceFirst("--to-time \\S+", "--to-time " + time);
-        page.output().check(first().shell(export));
-        String restore = page.commands("member restore");
-        TutorialPage.Output restored = page.output();
-        Parallel.forEach(members, member -> restored.check(member.shell(restore)));
-        onEachMember(page.commands("systemctl start"));
-        step(first(), "rm /mnt/backups/point.db");
+        onEachMember(page.commands("POINT="));
+        List<String> steps =
+                Objects.requireNonNull(RunbookPage.read().sections().get(TO_A_POINT));
+        first().shell("TIME=" + time + "\n" + steps.get(0) + steps.get(1));
+        steps.subList(2, 5).forEach(this::onEachMember);
+        first().shell(steps.get(5));
         assertServes();
         first().shell("etcdutl backup verify /mnt/backups/etcd --max-age 10m");
     }

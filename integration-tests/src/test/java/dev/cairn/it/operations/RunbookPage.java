@@ -16,10 +16,16 @@ import java.util.regex.Pattern;
  * @param sections the blocks of commands of each section, by its anchor
  */
 record RunbookPage(String preamble, Map<String, List<String>> sections) {
+    static final String FROM_SURVIVORS = "from-what-has-survived";
+    static final String TO_A_POINT = "to-a-point-in-time";
+
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\\n(.*?)^```$");
 
+    /** The runbooks, with the procedures of the page to which two of them lead. */
     static RunbookPage read() throws IOException {
-        return read("docs/operate/runbooks.md");
+        RunbookPage runbooks = read("docs/operate/runbooks.md");
+        runbooks.sections.putAll(read("docs/operate/restore.md").sections);
+        return runbooks;
     }
 
     static RunbookPage read(String file) throws IOException {

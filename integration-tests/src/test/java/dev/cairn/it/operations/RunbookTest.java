@@ -1,5 +1,7 @@
 package dev.cairn.it.operations;
 
+import static dev.cairn.it.operations.RunbookPage.FROM_SURVIVORS;
+import static dev.cairn.it.operations.RunbookPage.TO_A_POINT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -13,12 +15,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -52,6 +51,8 @@ class RunbookTest {
     @BeforeEach
     void bootstrapCluster() throws IOException {
         page = RunbookPage.read();
+        // ConfigurationFileManualTest forces a cluster.
+        page.sections().remove("a-forced-cluster");
         page.sections().forEach((section, blocks) -> blocks.forEach(block -> notRun.add(section + ": " + block)));
         a = new Machine(directory, "a");
         b = new Machine(directory, "b");
@@ -154,7 +155,6 @@ class RunbookTest {
         assertThat(run("corrupt", 0, a).success()).contains("alarm:CORRUPT");
         String before = id(b);
         assertThat(replace(b)).contains("Removed member " + before, "data/old-1");
-        assertVoter(b, b.run("etcdctl member list"), before);
         run("corrupt", 1, a).success();
     }
 
@@ -180,34 +180,30 @@ class RunbookTest {
         shell(a, "mkdir backups");
         a.export("BACKUPS", a.directory.resolve("backups").toString());
         eventually(() -> assertThat(run("forked-backups", 0, a).success()).contains("restorable", "chosen"));
+        a.export("TIME", "latest");
+        a.export("POINT", "point.db");
+        run(TO_A_POINT, 0, a).success();
+        run(TO_A_POINT, 1, a).success();
         Path backup = Files.copy(a.directory.resolve("by-hand.db"), directory.resolve("backup.db"));
-        machines.forEach(machine -> machine.export("BACKUP", backup.toString()));
+        machines.forEach(machine -> machine.export("POINT", backup.toString()));
     }
 
     /** The backup is from before the lost quorum. */
     private void restore() {
         shell(a, "etcdctl put /kept/key spoilt");
         long before = revision();
-        List<Long> shown = new CopyOnWriteArrayList<>();
-        Parallel.forEach(
-                machines,
-                machine -> shown.add(
-                        Long.valueOf(run("restore", 0, machine).success().replaceAll("\\D", ""))));
-        machines.forEach(
-                // An operator may copy the value of a metric, which has an exponent.
-                machine ->
-                        machine.export("SEEN", String.format(Locale.ROOT, "%.15e", (double) Collections.max(shown))));
+        Parallel.forEach(machines, machine -> run(TO_A_POINT, 2, machine).success());
         // One machine gets a damaged copy first, and another has a new disk.
-        shell(a, "head -c -32 $BACKUP >damaged.db; head -c 32 /dev/zero >>damaged.db");
-        a.export("BACKUP", "damaged.db");
-        assertThat(run("restore", 1, a).exit()).isNotZero();
+        shell(a, "head -c -32 $POINT >damaged.db; head -c 32 /dev/zero >>damaged.db");
+        a.export("POINT", "damaged.db");
+        assertThat(run(TO_A_POINT, 3, a).exit()).isNotZero();
         assertThat(a.directory.resolve("data/member")).isDirectory();
-        a.export("BACKUP", directory.resolve("backup.db").toString());
+        a.export("POINT", directory.resolve("backup.db").toString());
         shell(b, "rm -r data/member");
-        Parallel.forEach(machines, machine -> run("restore", 1, machine).success());
+        Parallel.forEach(machines, machine -> run(TO_A_POINT, 3, machine).success());
         assertThat(b.directory.resolve("data/member/snap/db")).exists();
-        machines.forEach(machine -> run("restore", 2, machine).success());
-        run("restore", 3, a).success();
+        machines.forEach(machine -> run(TO_A_POINT, 4, machine).success());
+        run(TO_A_POINT, 5, a).success();
         assertThat(revision()).isGreaterThan(before);
     }
 
@@ -219,21 +215,24 @@ class RunbookTest {
     private void lostQuorum() {
         shell(b, "systemctl kill etcd");
         shell(c, "systemctl kill etcd");
-        assertThat(run("lost-quorum", 0, a).success()).contains("position");
-        run("lost-quorum", 1, a).success();
-        run("lost-quorum", 2, a).success();
+        assertThat(run(FROM_SURVIVORS, 0, a).success()).contains("position");
+        run(FROM_SURVIVORS, 1, a).success();
+        run(FROM_SURVIVORS, 2, a).success();
         WritingClient.during(a, () -> {
-            assertThat(replace(b)).contains("Nothing to remove");
-            assertThat(replace(c).lines())
+            Parallel.forEach(
+                    List.of(b, c), machine -> run(FROM_SURVIVORS, 3, machine).success());
+            eventually(() -> assertThat(shell(a, "etcdutl member wait").lines())
                     .filteredOn(line -> line.endsWith(" serves."))
-                    .hasSize(3);
+                    .hasSize(3));
         });
     }
 
     private String replace(Machine machine) {
-        return run("replace-a-member", 0, machine).success()
-                + run("replace-a-member", 1, machine).success()
-                + run("replace-a-member", 2, machine).success();
+        String before = id(machine);
+        String printed = run("replace-a-member", 0, machine).success();
+        run("replace-a-member", 1, machine).success();
+        eventually(() -> assertVoter(machine, run("replace-a-member", 2, machine), before));
+        return printed;
     }
 
     private String id(Machine machine) {

@@ -7,6 +7,7 @@ import dev.cairn.etcdutl.kubernetes.StuckPods;
 import dev.cairn.etcdutl.member.ClusterEndpoints;
 import dev.cairn.etcdutl.member.KeptMembers;
 import dev.cairn.etcdutl.member.LocalFiles;
+import dev.cairn.etcdutl.member.MemberReplacement;
 import dev.cairn.etcdutl.member.MemberRestore;
 import dev.cairn.etcdutl.member.MemberSelector;
 import dev.cairn.etcdutl.member.MemberSettings;
@@ -40,6 +41,17 @@ import picocli.CommandLine.Parameters;
 final class MemberCommand implements Runnable {
     @CommandLine.Spec
     private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+    @Command(
+            name = "replace",
+            description = {
+                "Replaces a stopped member: removes it, sets its data aside, and adds it again as a learner.",
+                "Then start it with Cairn and with its present settings. It promotes itself, unless it is a replica."
+            },
+            mixinStandardHelpOptions = true)
+    void replace(@Mixin MemberSettings settings, @Mixin RunningCluster cluster) throws Exception {
+        MemberReplacement.run(settings, cluster.steps(err()), Main.of(spec).timeout(), out());
+    }
 
     @Command(
             name = "remove",

@@ -62,25 +62,21 @@ final class RecoveryReport {
         Path aside = survivor.dataDir().resolve("member/set-aside");
         if (Files.isDirectory(aside.resolve("lmdb"))) {
             out.println("  NOT EXAMINED: " + aside + " has the files from before a repair. If that was not finished,");
-            out.println("  they have the data: see docs/operate/lost-quorum.md#a-member-under-repair");
+            out.println("  they have the data: see docs/operate/restore.md#a-member-under-repair");
         }
         survivor.problems().forEach(problem -> out.println("  NOT USABLE: " + problem));
         out.println();
     }
 
     void plan(RecoveryPlan plan, Member initialMember, long revisionBump, Optional<BackupComparison> backups) {
-        Survivor chosen = plan.chosen();
-        out.println("Plan");
-        out.println("  " + chosen.dataDir() + " is the newest usable directory of those given.");
+        out.println("Kept: the keys, leases, users, quotas and alarms of "
+                + plan.chosen().dataDir() + (plan.survivors().size() > 1 ? ", which is the newest." : "."));
         backups.ifPresent(this::backups);
-        out.println(
-                "  It becomes the only member of a cluster with a new ID: " + initialCluster(List.of(initialMember)));
-        out.println("  The revision rises by " + revisionBump + " and is marked as compacted, so watches start again.");
-        out.println("  Keys, leases, users, roles, quotas and alarms are kept, and so are the old files.");
+        out.println("  The new cluster is " + initialCluster(initialMember) + ". Its revision is " + revisionBump
+                + " higher, so watches start again.");
         if (plan.hasQuorum()) {
             out.println("  These directories are a quorum: if their members can run, start them instead.");
         }
-        out.println();
         losses(plan, initialMember, backups.filter(BackupComparison::isNewer));
     }
 
@@ -97,61 +93,57 @@ final class RecoveryReport {
     }
 
     void uncomparedBackups() {
-        out.println(
-                "NOT COMPARED: the cluster has backups, which may be newer. Add --backups with their place, or export");
-        out.println("the member's ETCD_BACKUP_DIR, ETCD_BACKUP_URL and ETCD_BACKUP_KEY_FILE.");
-        out.println();
+        out.println("NOT COMPARED: the cluster has backups, which may be newer. Add --backups with their place, or");
+        out.println("  export the member's ETCD_BACKUP_DIR, ETCD_BACKUP_URL and ETCD_BACKUP_KEY_FILE.");
     }
 
     private void losses(RecoveryPlan plan, Member initialMember, Optional<BackupComparison> newerBackups) {
-        Survivor.Position end = plan.chosen().position().orElseThrow();
-        out.println("What may be lost");
         if (newerBackups.isPresent()) {
             PointInTime newest = newerBackups.get().found().point();
-            out.println("  Writes that the cluster has acknowledged after " + newest.time() + ", or after index "
+            out.println("Lost: writes that the cluster has acknowledged after " + newest.time() + ", or after index "
                     + newest.index() + ".");
             out.println(
                     "  Run 'etcdutl recover DATA_DIR' on each member that is left. Prefer one with all their writes.");
-            out.println();
             return;
         }
+        Survivor.Position end = plan.chosen().position().orElseThrow();
         if (plan.losesNothing()) {
-            out.println("  No acknowledged write: every quorum includes a voter that was examined.");
-            out.println("  That does not hold if a directory is an older copy, such as a snapshot of its volume.");
+            out.println("Lost: no acknowledged write, unless a directory is an older copy of itself.");
         } else {
-            out.println("  Writes that the cluster has acknowledged after " + end + ".");
-            for (Survivor newer : plan.newerButUnusable()) {
-                out.println("  The log of " + newer.dataDir() + " goes on to "
-                        + newer.position().orElseThrow() + ".");
-            }
-            for (Survivor unproven : plan.unproven()) {
-                out.println("  Nothing shows that " + unproven.dataDir() + " is the directory with which its member"
-                        + " has served: it may have been emptied or restored. Check its revision and keys.");
-            }
-            List<Member> unseen = others(plan.unseen(), initialMember);
-            if (!unseen.isEmpty()) {
-                out.println("  No usable directory was given of: "
-                        + unseen.stream().map(RecoveryReport::name).collect(joining(", ")) + ".");
-                out.println("  Run 'etcdutl recover DATA_DIR' on each that is left, and use the one with the highest");
-                out.println("  position: the higher term wins, and within a term the higher index. That holds only");
-                out.println("  within one bootstrap: beware of a higher position with a lower revision.");
-            }
+            out.println("Lost: writes that the cluster has acknowledged after " + end + ".");
+            doubts(plan, others(plan.unseen(), initialMember));
         }
         Survivor.Log log = plan.chosen().log();
         if (log != null && log.committed() < end.index()) {
             out.println("  Entries not known to be committed: " + (end.index() - log.committed())
                     + ". They take effect, although their clients may have seen an error.");
         }
-        out.println();
+    }
+
+    private void doubts(RecoveryPlan plan, List<Member> unseen) {
+        for (Survivor newer : plan.newerButUnusable()) {
+            out.println("  The log of " + newer.dataDir() + " goes on to "
+                    + newer.position().orElseThrow() + ".");
+        }
+        for (Survivor unproven : plan.unproven()) {
+            out.println("  Nothing shows that " + unproven.dataDir() + " has served: it may have been emptied or"
+                    + " restored. Check its revision and keys.");
+        }
+        if (!unseen.isEmpty()) {
+            out.println(
+                    "  No usable directory was given of: " + names(unseen) + ". If one is left, run this there too.");
+            out.println("  Of directories with one bootstrap ID, use that with the highest term, and then index.");
+        }
     }
 
     void confirmation(String command) {
+        out.println();
         out.println("Nothing was changed. When all old members are stopped, run this on one machine only:");
         out.println("  " + command);
-        out.println();
     }
 
     void recovered(Path dataDir, long revision, QuorumRecovery.Result result, boolean hasBackups) {
+        out.println();
         out.println("Recovered " + dataDir + " at revision " + revision + " of the old cluster, as member "
                 + MemberIdentity.hex(result.identity().memberId()) + " of cluster "
                 + MemberIdentity.hex(result.identity().clusterId()) + ".");
@@ -171,7 +163,6 @@ final class RecoveryReport {
         out.println("The old files are in "
                 + directories.stream().map(Path::toString).collect(joining(" and "))
                 + "; delete them when the cluster is whole.");
-        out.println();
     }
 
     void nextSteps(Survivor chosen, Member initialMember) {
@@ -184,17 +175,10 @@ final class RecoveryReport {
             out.println("Alarms refuse writes. Remove their cause, then run:");
             out.println("  etcdctl" + endpoints + " alarm disarm");
         }
-        for (Member other : others(chosen.members(), initialMember)) {
-            out.println();
-            out.println("To add " + name(other) + " again, follow " + Runbook.REPLACE_A_MEMBER.link()
-                    + " on its machine. In short:");
-            out.println("  etcdutl member set-aside --data-dir=DATA_DIR    # and --wal-dir, if it has one");
-            out.println("  etcdutl member add --name=" + quote(name(other)) + " --initial-advertise-peer-urls="
-                    + quote(String.join(",", other.peerUrls())) + endpoints);
-            out.println("  start it with the settings that 'member add' has printed");
-            if (!other.learner()) {
-                out.println("  etcdutl member promote " + quote(other.peerUrls().get(0)) + endpoints);
-            }
+        List<Member> others = others(chosen.members(), initialMember);
+        if (!others.isEmpty()) {
+            out.println("Then run this on the machine of each other member (" + names(others) + "), and start it:");
+            out.println("  etcdutl member replace" + endpoints);
         }
     }
 
@@ -207,12 +191,13 @@ final class RecoveryReport {
                 .toList();
     }
 
-    private static String initialCluster(List<Member> members) {
-        return members.stream()
-                .flatMap(member -> member.peerUrls().stream().map(url -> name(member) + "=" + url))
-                .collect(joining(","));
+    private static String initialCluster(Member member) {
+        return member.peerUrls().stream().map(url -> name(member) + "=" + url).collect(joining(","));
     }
 
+    private static String names(List<Member> members) {
+        return members.stream().map(RecoveryReport::name).collect(joining(", "));
+    }
     /** A member has no name before its first start. */
     private static String name(Member member) {
         return member.name().isEmpty() ? MemberIdentity.hex(member.id()) : member.name();

@@ -15,10 +15,12 @@ import dev.cairn.member.loop.Slf4jRaftLogger;
 import dev.cairn.member.loop.StallHandOver;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ClusterListener;
+import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
 import dev.cairn.member.repair.HashComparison;
+import dev.cairn.member.repair.PromotionMarker;
 import dev.cairn.member.repair.Replacements;
 import dev.cairn.member.repair.SelfPromotion;
 import dev.cairn.member.restore.RevisionRaise;
@@ -125,7 +127,8 @@ public final class MemberCore {
                 environment,
                 meter.repair());
         replacements = new Replacements(repairs);
-        promotion = new SelfPromotion(repairs);
+        promotion = new SelfPromotion(
+                repairs, new PromotionMarker(state.walDirectory()).exists() && !isVoter(replication.cluster()));
 
         raise = new RevisionRaise(
                 state.pendingRaise(), state.store(), replication::mayCommitForThisBuild, environment::wallClockMillis);
@@ -253,6 +256,11 @@ public final class MemberCore {
         return leases.timers();
     }
 
+    private static boolean isVoter(Cluster cluster) {
+        Member self = cluster.view().member(cluster.localId());
+        return self != null && !self.learner();
+    }
+
     /** The duties of the housekeeping thread. */
     public List<Duty> duties() {
         long now = clock.nanos();
@@ -265,7 +273,7 @@ public final class MemberCore {
                 replication.peers()::activePeers,
                 config.initialElectionTickAdvance() ? config.electionTicks() : 0,
                 now));
-        if (config.autoRepair()) {
+        if (config.autoRepair() || promotion.isMarked()) {
             Runnable check = () -> promotion.check(published.isDone());
             duties.add(PeriodicDuties.onlyEvery(SelfPromotion.CHECK_NANOS, now, check));
         }

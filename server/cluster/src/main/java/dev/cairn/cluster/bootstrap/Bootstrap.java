@@ -12,6 +12,7 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.member.repair.EmptiedDirectoryException;
+import dev.cairn.member.repair.PromotionMarker;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairReason;
 import dev.cairn.member.repair.RepairRecord;
@@ -206,6 +207,9 @@ public final class Bootstrap {
     private static void finishStep(RecoveredState state, RepairFiles files, RepairRecord record) throws IOException {
         try {
             FailPoint.REPAIR_AFTER_JOIN.hit();
+            if (record.reason().cause() == RepairReason.Cause.REPLACED) {
+                new PromotionMarker(state.walDirectory()).store();
+            }
             files.save(record.at(RepairRecord.Step.NONE));
         } catch (IOException e) {
             state.store().close();

@@ -12,6 +12,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.DiscoveryException;
+import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.BootstrapMembers;
 import dev.cairn.member.membership.Member;
@@ -87,8 +88,8 @@ final class InitialMembership {
             throw new EmptiedDirectoryException(running.members());
         }
         if (running != null && isStarted(running, self)) {
-            throw new StartException("member " + MemberIdentity.hex(self.id()) + " has already been bootstrapped; "
-                    + recoveryHint(self));
+            throw new StartException(
+                    "member " + MemberIdentity.hex(self.id()) + " has already been bootstrapped; " + recoveryHint());
         }
         if (discovers()) {
             members = discovered(self.id(), named);
@@ -209,7 +210,7 @@ final class InitialMembership {
         if (isStarted(existing, found)) {
             // Allowed, as in etcd, but a member that has lost its hard state may vote twice in one term.
             LOG.atWarn()
-                    .setMessage("member has already been started, but has no data; " + recoveryHint(found))
+                    .setMessage("member has already been started, but has no data; " + recoveryHint())
                     .addKeyValue("local-member-id", MemberIdentity.hex(found.id()))
                     .addKeyValue("data-dir", config.dataDir())
                     .log();
@@ -325,10 +326,9 @@ final class InitialMembership {
     }
 
     /** The hint how to recover a member that the cluster knows but that has lost its data. */
-    private String recoveryHint(Member self) {
-        return "if its data is lost, remove it and add it again: etcdctl member remove " + MemberIdentity.hex(self.id())
-                + ", etcdctl member add " + config.name() + " --peer-urls=" + String.join(",", self.peerUrls())
-                + ", then start it with --initial-cluster-state=existing and an empty data directory";
+    private static String recoveryHint() {
+        return "if its data is lost, stop it, run 'etcdutl member replace', and start it again; see "
+                + Runbook.REPLACE_A_MEMBER.link();
     }
 
     /** The configured members with the IDs of the running cluster, matched by their peer URLs. */

@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  *       shown what it runs gets neither such an entry nor a snapshot with quotas.
  *   <li>While a quota of a prefix is in force, no message goes to etcd or is taken from it, because it would apply
  *       writes that the others refuse. The snapshot afterwards lets it skip that part of the log.
- *   <li>No member gets a {@linkplain AppliedHistory#lastDoubtfulGrant doubtful grant}.
+ *   <li>No member gets a {@linkplain AppliedHistory#lastDoubtfulGrant doubtful grant}, or a raise of the revision
+ *       from before it. A member of an earlier build would stop at that, and may join a forced cluster.
  * </ul>
  */
 public final class EntryFence {
@@ -105,7 +106,8 @@ public final class EntryFence {
             return false;
         }
         return append.entries().stream()
-                .anyMatch(entry -> (entry.index() <= doubtful && EntryFields.isUnmarkedGrant(entry))
+                .anyMatch(entry -> (entry.index() <= doubtful
+                                && (EntryFields.isUnmarkedGrant(entry) || EntryFields.isRaise(entry)))
                         || (!runsCairn && EntryFields.isOnlyForCairn(entry)));
     }
 }

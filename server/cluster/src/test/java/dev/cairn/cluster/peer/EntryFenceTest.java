@@ -7,6 +7,7 @@ import dev.cairn.member.api.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.restore.RevisionRaise;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -109,6 +110,17 @@ class EntryFenceTest {
         assertThat(all).map(fence::outgoing).isEqualTo(all);
         lastDoubtfulGrant = 1;
         assertThat(all).map(fence::outgoing).containsExactly(PUT, SNAPSHOT, marked);
+    }
+
+    @Test
+    void shouldReplaceARaiseFromBeforeTheStartForEveryMember() {
+        Message raise = to(MessageType.APP)
+                .entries(List.of(new Entry(3, 1, EntryType.NORMAL, RevisionRaise.to(9))))
+                .build();
+        fence.report(PEER, false);
+        assertThat(fence.outgoing(raise)).isSameAs(raise);
+        lastDoubtfulGrant = 1;
+        assertThat(fence.outgoing(raise)).isEqualTo(SNAPSHOT);
     }
 
     private static Message append(InternalRaftRequest.Builder request) {

@@ -11,19 +11,14 @@ import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.quorum.FileExchange;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
-import java.nio.file.FileVisitOption;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.stream.Stream;
 
 /**
  * The directories of a member that gets its first data from a restore. Unlike {@link LocalFiles}, it never moves data
  * away. Confined to the main thread.
  */
 public final class EmptyDirectory {
-    private static final String FILES_OF_WAITING = "lock|(last-run|repair\\.json)(\\.tmp)?";
-
     /** Is asked when the new files are complete, and before the server can see them. */
     @FunctionalInterface
     public interface Confirmation {
@@ -40,34 +35,17 @@ public final class EmptyDirectory {
         wal = LocalFiles.realWal(member, config.walDir().toAbsolutePath().normalize());
     }
 
-    /** Any file counts, even a damaged one, except for those of a server that has only waited. */
+    /** A member that a repair is about to fill has data too. */
     public boolean hasData() throws IOException {
-        if (hasLog()) {
-            return true;
-        }
-        if (Files.notExists(member)) {
-            return false;
-        }
-        if (new RepairFiles(member, wal).load().step() != RepairRecord.Step.NONE) {
-            return true;
-        }
-        try (Stream<Path> files = Files.walk(member, FileVisitOption.FOLLOW_LINKS)) {
-            return files.filter(file -> !Files.isDirectory(file))
-                    .filter(file ->
-                            !LocalFiles.isUncommitted(member.relativize(file).getName(0)))
-                    .anyMatch(file -> !member.relativize(file).toString().matches(FILES_OF_WAITING));
-        }
-    }
-
-    private boolean hasLog() throws IOException {
-        return LocalFiles.entries(wal).stream().anyMatch(file -> file.toString().endsWith(".wal"));
+        return LocalFiles.hasFiles(member, wal)
+                || new RepairFiles(member, wal).load().step() != RepairRecord.Step.NONE;
     }
 
     /** Completes a restore that was killed while it put its files in place, and undoes one that was killed earlier. */
     public void finishInterrupted(Duration patience) throws IOException, StartException, InterruptedException {
         if (FileExchange.interrupted(dataDir).isPresent()) {
             new LocalFiles(dataDir, wal, patience).close();
-        } else if (DataDirectory.hasUnfinishedFiles(member) && !hasLog()) {
+        } else if (DataDirectory.hasUnfinishedFiles(member) && !LocalFiles.hasLog(wal)) {
             try (LocalFiles files = new LocalFiles(dataDir, wal, patience);
                     FileExchange exchange = files.exchange()) {
                 exchange.discard();

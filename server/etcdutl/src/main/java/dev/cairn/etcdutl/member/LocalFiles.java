@@ -8,6 +8,8 @@ import dev.cairn.files.Directories;
 import dev.cairn.files.FileOwner;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.StartException;
+import dev.cairn.member.repair.RepairFiles;
+import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.directory.StoppedMember;
@@ -17,6 +19,7 @@ import dev.cairn.storage.quorum.Survivor;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -40,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalFiles implements AutoCloseable {
     private static final String MEMBER = "member";
+    private static final String FILES_OF_WAITING = "lock|(last-run|repair\\.json)(\\.tmp)?";
 
     private final Path dataDir;
     private final Path member;
@@ -107,6 +111,41 @@ public final class LocalFiles implements AutoCloseable {
         out.println("The old data is in " + old + ".");
     }
 
+    /** Leaves the member without data, and locked. Unlike {@link #setAside}, it keeps no directory without data. */
+    void vacate(PrintWriter out) throws IOException, StartException, InterruptedException {
+        if (hasFiles(member, wal)) {
+            setAside(out);
+            close();
+            lock = null;
+        }
+        createAndLock(List.of(member));
+    }
+
+    /** Any file counts, even a damaged one, except for those of a server that has only waited. */
+    static boolean hasFiles(Path member, Path wal) throws IOException {
+        if (hasLog(wal)) {
+            return true;
+        }
+        if (Files.notExists(member)) {
+            return false;
+        }
+        try (Stream<Path> files = Files.walk(member, FileVisitOption.FOLLOW_LINKS)) {
+            return files.filter(file -> !Files.isDirectory(file))
+                    .map(member::relativize)
+                    .anyMatch(file ->
+                            !isUncommitted(file.getName(0)) && !file.toString().matches(FILES_OF_WAITING));
+        }
+    }
+
+    static boolean hasLog(Path wal) throws IOException {
+        return entries(wal).stream().anyMatch(file -> file.toString().endsWith(".wal"));
+    }
+
+    /** Tells the server how to start. */
+    void save(RepairRecord record) throws IOException {
+        new RepairFiles(member, wal).save(record);
+    }
+
     /** The revision of the store; 0 if it is missing or unreadable, which must not prevent a restore. */
     long revision(PrintWriter err) {
         if (lock == null) {
@@ -160,14 +199,18 @@ public final class LocalFiles implements AutoCloseable {
     /** Locks the member, also if it has no files yet, and begins the exchange of its files. */
     FileExchange exchange() throws IOException, StartException, InterruptedException {
         requireRoomForWal();
-        for (Path directory : isWalSeparate() ? List.of(member, wal) : List.of(member)) {
+        createAndLock(isWalSeparate() ? List.of(member, wal) : List.of(member));
+        return FileExchange.ofRestore(dataDir, wal, unusedNumber());
+    }
+
+    private void createAndLock(List<Path> directories) throws IOException, StartException, InterruptedException {
+        for (Path directory : directories) {
             Directories.createPrivate(directory);
             giveToOwner(directory);
         }
         if (lock == null) {
             lock = StoppedMember.open(dataDir, Optional.of(wal), patience);
         }
-        return FileExchange.ofRestore(dataDir, wal, unusedNumber());
     }
 
     /** Whether the files are those of a Cairn member that has run. */
@@ -184,7 +227,7 @@ public final class LocalFiles implements AutoCloseable {
         }
     }
 
-    static boolean isUncommitted(Path file) {
+    private static boolean isUncommitted(Path file) {
         return FileExchange.isUncommitted(String.valueOf(file.getFileName()));
     }
 
@@ -207,12 +250,11 @@ public final class LocalFiles implements AutoCloseable {
     }
 
     private boolean hasSeparateLog() throws IOException {
-        return isWalSeparate()
-                && entries(wal).stream().anyMatch(file -> file.toString().endsWith(".wal"));
+        return isWalSeparate() && hasLog(wal);
     }
 
     /** A missing directory counts as empty, but one that this user cannot read is an error. */
-    static List<Path> entries(Path directory) throws IOException {
+    private static List<Path> entries(Path directory) throws IOException {
         return Files.notExists(directory) ? List.of() : Directories.list(directory);
     }
 

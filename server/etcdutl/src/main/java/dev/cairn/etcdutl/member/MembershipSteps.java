@@ -2,6 +2,11 @@ package dev.cairn.etcdutl.member;
 
 import static dev.cairn.etcdutl.member.MemberSelector.describe;
 
+import dev.cairn.proto.EtcdError;
+import dev.cairn.proto.etcdserverpb.AlarmMember;
+import dev.cairn.proto.etcdserverpb.AlarmRequest;
+import dev.cairn.proto.etcdserverpb.AlarmResponse;
+import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
 import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
 import dev.cairn.proto.etcdserverpb.MemberListRequest;
@@ -19,6 +24,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,8 +47,12 @@ public final class MembershipSteps {
         this.err = err;
     }
 
-    /** @param force whether the member may still serve */
-    public void remove(MemberSelector selector, boolean mustExist, boolean force, PrintWriter out)
+    /**
+     * Returns the ID of the member; empty if there was none.
+     *
+     * @param force whether the member may still serve
+     */
+    public OptionalLong remove(MemberSelector selector, boolean mustExist, boolean force, PrintWriter out)
             throws IOException, InterruptedException {
         MemberListResponse cluster = retries.run(this::members);
         List<Member> members = cluster.getMembersList();
@@ -50,7 +60,7 @@ public final class MembershipSteps {
                 mustExist ? selector.require(members) : selector.find(members).orElse(null);
         if (member == null) {
             out.println("Nothing to remove: " + selector + " is not among the members " + describe(members) + ".");
-            return;
+            return OptionalLong.empty();
         }
         if (voters(members).equals(List.of(member))) {
             throw new IOException(describe(member) + " is the only voter, and cannot be removed");
@@ -61,6 +71,7 @@ public final class MembershipSteps {
         // The ID is fixed from here on, because a repair may meanwhile give the same URLs to a new member.
         retries.run(endpoint -> removeAt(endpoint, member.getID()));
         out.println("Removed member " + describe(member) + ".");
+        return OptionalLong.of(member.getID());
     }
 
     /** Silence counts as stopped, because a lost machine gives no other sign. The operator is told what was tried. */
@@ -124,6 +135,44 @@ public final class MembershipSteps {
                         .map(url -> (member.equals(added) ? name : MemberSelector.name(member)) + "=" + url))
                 .sorted()
                 .collect(Collectors.joining(","));
+    }
+
+    /**
+     * Adds a learner as soon as the cluster has room for one, which it lacks while another member is being replaced.
+     * Returns the cluster with the learner.
+     */
+    MemberListResponse addInTurn(String name, List<String> peerUrls) throws IOException, InterruptedException {
+        return retries.run(endpoint -> {
+            try {
+                addAt(endpoint, name, peerUrls);
+            } catch (StatusRuntimeException e) {
+                throw Retries.is(e.getStatus(), EtcdError.TOO_MANY_LEARNERS)
+                        ? Retries.notYet("no room for a learner; start the member that was replaced before this one,"
+                                + " or raise --max-learners")
+                        : e;
+            }
+            return members(endpoint);
+        });
+    }
+
+    /** An alarm affects the whole cluster, and nobody else ends that of a removed member. */
+    void disarm(long memberId, PrintWriter out) throws IOException, InterruptedException {
+        AlarmRequest list = AlarmRequest.getDefaultInstance();
+        for (AlarmMember alarm : alarm(list).getAlarmsList()) {
+            if (alarm.getMemberID() == memberId) {
+                alarm(AlarmRequest.newBuilder()
+                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                        .setMemberID(memberId)
+                        .setAlarm(alarm.getAlarm())
+                        .build());
+                out.println("Disarmed its alarm " + alarm.getAlarm() + ".");
+            }
+        }
+    }
+
+    private AlarmResponse alarm(AlarmRequest request) throws IOException, InterruptedException {
+        return retries.run(endpoint ->
+                endpoints.call(endpoint, MaintenanceGrpc::newBlockingStub, maintenance -> maintenance.alarm(request)));
     }
 
     /** Returns the members, including the learner. */

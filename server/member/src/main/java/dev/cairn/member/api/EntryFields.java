@@ -31,7 +31,7 @@ public final class EntryFields {
     /** A varint: the applied index at which the caller's login was checked. Only the leader reads it. */
     public static final int LOGIN_CHECKED_AT = 30_007;
 
-    /** Two varints: the provisional revision of a restored cluster, and the one to which it rises. */
+    /** Varints: the provisional revision if the cluster was restored, and the one to which it rises. */
     public static final int REVISION_RAISE = 30_008;
 
     private EntryFields() {}
@@ -53,6 +53,10 @@ public final class EntryFields {
     public static boolean isOnlyForCairn(Entry entry) {
         return has(
                 entry, number -> number == REPLACING_GRANT || number == REVISION_RAISE || QuotaEntry.isField(number));
+    }
+
+    public static boolean isRaise(Entry entry) {
+        return has(entry, number -> number == REVISION_RAISE);
     }
 
     /** Whether this is a grant that does not name its rule. */

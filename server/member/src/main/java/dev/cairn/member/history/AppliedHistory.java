@@ -72,8 +72,8 @@ public final class AppliedHistory {
         Lineage replayed = new Lineage(store.lineage(), applied, stateHash());
         committed.forEach(replayed::add);
         lineageAfterReplay = replayed.encode();
-        lastDoubtfulGrant = applied.index();
         replayEnd = applied.index() + committed.size();
+        lastDoubtfulGrant = replayEnd;
         newest.setIndex(-1).setSince(applied.index());
         applied(applied.index(), applied.term());
     }
@@ -139,7 +139,7 @@ public final class AppliedHistory {
     }
 
     void doubtGrant(long index) {
-        lastDoubtfulGrant = index;
+        lastDoubtfulGrant = Math.max(lastDoubtfulGrant, index);
     }
 
     /** The state after the last applied entry. */

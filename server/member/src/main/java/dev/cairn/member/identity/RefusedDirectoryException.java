@@ -1,6 +1,5 @@
 package dev.cairn.member.identity;
 
-import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.membership.MemberIdentity;
@@ -46,12 +45,8 @@ public final class RefusedDirectoryException extends Exception {
     private static String message(ServerConfig config, String member, Collection<Long> peers) {
         return "member " + member + " is refused: it is known to " + list(peers)
                 + " by another data directory than " + config.dataDir() + ", so it may have lost votes and writes."
-                + " Check that its volume is mounted. Start it on its former directory, or replace it:"
-                + " etcdctl member remove " + member
-                + ", etcdctl member add " + config.name() + " --peer-urls="
-                + String.join(",", EtcdUrl.texts(config.initialAdvertisePeerUrls()))
-                + ", then start it with --initial-cluster-state=existing and an empty data directory."
-                + " Skip the first command if the member has been removed already."
+                + " Check that its volume is mounted. Start it on its former directory, or run"
+                + " 'etcdutl member replace' and start it again."
                 + " To restore a snapshot, stop all members first and restore each of them."
                 + " See " + Runbook.REPLACE_A_MEMBER.link();
     }

@@ -18,14 +18,14 @@ public final class SupersededException extends StartException {
 
     private SupersededException(String reason, Path file) {
         super("this member stands down: " + reason + " To start it on these files, stop the other cluster and delete "
-                + file + ". See docs/operate/lost-quorum.md#members-that-return");
+                + file + ". See docs/operate/restore.md#members-that-return");
     }
 
     static String successorAt(String peerUrl) {
         return "its cluster was superseded by 'etcdutl recover' or --force-new-cluster, and the new cluster has"
                 + " answered at " + peerUrl + ". Its data is unchanged, and may have acknowledged writes that the new"
                 + " cluster lacks: 'etcdutl recover DATA_DIR' shows its revision and number of keys. To join the new"
-                + " cluster, run 'etcdutl member set-aside', which keeps the files, and follow "
+                + " cluster, run 'etcdutl member replace', which keeps the files; see "
                 + Runbook.REPLACE_A_MEMBER.link() + ".";
     }
 

@@ -47,7 +47,7 @@ public class RepairFiles {
      * The entries that are not set aside. They include the files that etcdutl recover has kept, which are the only copy
      * of an earlier cluster.
      */
-    private static final String STAYING = "lock|repair\\.json|set-aside.*|before-recover-.*";
+    private static final String STAYING = "lock|repair\\.json|set-aside.*|before-recover-.*|lost\\+found";
 
     /** Room for a few log segments. */
     private static final long SPARE_BYTES = 256L << 20;
@@ -95,8 +95,9 @@ public class RepairFiles {
 
     /** Whether {@code --force-new-cluster} is set and has not acted yet. An empty directory has nothing to force. */
     boolean isForceDue(ServerConfig config, RepairRecord record) throws IOException {
-        boolean isReplaced =
-                record.step() == RepairRecord.Step.SETTING_ASIDE || record.step() == RepairRecord.Step.JOINING;
+        boolean isReplaced = record.step() == RepairRecord.Step.SETTING_ASIDE
+                || (record.step() == RepairRecord.Step.JOINING
+                        && record.reason().cause() != RepairReason.Cause.REPLACED);
         return new ForceMarker(config, wal).isDue() && (isReplaced || WalDirectory.exists(wal));
     }
 

@@ -32,7 +32,10 @@ public record RepairReason(Cause cause, String text) {
         OUTDATED("the directory is an older copy, or its member ID has been removed"),
 
         /** The files are intact, and their data differs from that of a majority with the same log. */
-        DIVERGED("the data differs from that of the majority");
+        DIVERGED("the data differs from that of the majority"),
+
+        /** {@code etcdutl member replace} has added the member, under an ID that does not show its purpose. */
+        REPLACED("an operator has replaced this member");
 
         private final String sentence;
 
@@ -45,7 +48,7 @@ public record RepairReason(Cause cause, String text) {
             return this == EMPTY || this == NEW_AND_REFUSED || this == NEW_AND_LEFT_BEHIND;
         }
 
-        RepairReason reason() {
+        public RepairReason reason() {
             return new RepairReason(this, sentence);
         }
     }

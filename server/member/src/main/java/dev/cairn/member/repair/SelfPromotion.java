@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last step of a repair or a join: the learner that is to vote proposes its own promotion. That needs no user's
+ * The last step of a repair, a replacement or a join: the learner that is to vote proposes its own promotion. That needs no user's
  * token, and works with any leader. Other learners are not promoted. Thread-safe; never blocks.
  *
  * <p>The learner has caught up when a linearizable read takes no longer than an election timeout, because such a read
@@ -40,17 +40,25 @@ public final class SelfPromotion {
 
     private final Replacements.Parts parts;
     private final long self;
+    private final boolean marked;
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile boolean logged;
 
-    public SelfPromotion(Replacements.Parts parts) {
+    /** @param marked whether the member has a {@link PromotionMarker}, and was no voter at its start */
+    public SelfPromotion(Replacements.Parts parts, boolean marked) {
+        this.marked = marked;
         this.parts = parts;
         this.self = parts.cluster().localId();
     }
 
+    /** Whether the member awaits its promotion although it may lack {@code --auto-repair}. */
+    public boolean isMarked() {
+        return marked;
+    }
+
     /** Begins an attempt if one is due and none is under way. */
     public void check(boolean published) {
-        boolean due = !parts.config().replica() && RepairIds.awaitsPromotion(parts.cluster(), self);
+        boolean due = !parts.config().replica() && awaitsPromotion();
         parts.metrics().active.set(due || (!published && parts.metrics().active.value() != 0));
         if (due && published && busy.compareAndSet(false, true)) {
             long begunNanos = parts.host().clock().nanos();
@@ -58,6 +66,11 @@ public final class SelfPromotion {
         } else if (parts.status().isLeader() && unintendedLearner() != null && busy.compareAndSet(false, true)) {
             parts.reads().await(Completion.of(index -> removeUnintended(), error -> busy.set(false)));
         }
+    }
+
+    private boolean awaitsPromotion() {
+        Member member = parts.cluster().view().member(self);
+        return (marked && member != null && member.learner()) || RepairIds.awaitsPromotion(parts.cluster(), self);
     }
 
     private @Nullable Member unintendedLearner() {
@@ -91,7 +104,7 @@ public final class SelfPromotion {
             logged = true;
             LOG.error("repair: this member stays a learner; {}", obstacle);
         }
-        if (obstacle != null || !RepairIds.awaitsPromotion(parts.cluster(), self) || unintendedLearner() != null) {
+        if (obstacle != null || !awaitsPromotion() || unintendedLearner() != null) {
             busy.set(false);
             return;
         }

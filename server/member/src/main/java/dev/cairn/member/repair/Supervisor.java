@@ -495,7 +495,7 @@ public final class Supervisor implements Duty {
             case RECORD_REMOVAL -> journal.save(journal.record().at(Step.REMOVED));
             case REFUSE_FORCED_START ->
                 throw new StartException("--force-new-cluster is refused: a repair has replaced this member, and its"
-                        + " files may be in member/set-aside; see docs/operate/lost-quorum.md#a-member-under-repair");
+                        + " files may be in member/set-aside; see docs/operate/restore.md#a-member-under-repair");
         }
     }
 

@@ -6,9 +6,11 @@ import dev.cairn.member.api.EntryFields;
 import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
+import dev.cairn.raft.message.Entry;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -21,6 +23,7 @@ import org.slf4j.LoggerFactory;
  * revision. Thread-safe.
  *
  * <p>The entry names both revisions, and does nothing unless the store is at the first. So a second one is harmless.
+ * A member that is forced writes such an entry into its own log, with the target alone.
  *
  * @param mayCommit whether a quorum can apply such an entry. If not, the cluster keeps its revision, as etcd does
  */
@@ -44,21 +47,49 @@ public record RevisionRaise(
             LOG.warn("not raising the revision after the restore: {}", e.getMessage());
             return Optional.empty();
         }
-        var revisions =
-                UnknownFieldSet.Field.newBuilder().addVarint(pending.restored()).addVarint(target);
-        return Optional.of(EntryFields.set(InternalRaftRequest.newBuilder(), EntryFields.REVISION_RAISE, revisions)
+        return Optional.of(encode(List.of(pending.restored(), target)));
+    }
+
+    /** The entry that raises any lower revision to this one. */
+    public static ByteString to(long target) {
+        return encode(List.of(target));
+    }
+
+    private static ByteString encode(List<Long> revisions) {
+        UnknownFieldSet.Field.Builder field = UnknownFieldSet.Field.newBuilder();
+        revisions.forEach(field::addVarint);
+        return EntryFields.set(InternalRaftRequest.newBuilder(), EntryFields.REVISION_RAISE, field)
                 .build()
-                .toByteString());
+                .toByteString();
+    }
+
+    /** A revision that a store at this one does not exceed by these entries. Only a raise makes more than one. */
+    public static long highestAfter(long revision, List<Entry> entries) {
+        long highest = revision;
+        for (Entry entry : entries) {
+            highest = EntryFields.isRaise(entry)
+                    ? Math.max(highest, revisionsOf(entry).getLast())
+                    : highest + 1;
+        }
+        return highest;
+    }
+
+    private static List<Long> revisionsOf(Entry raise) {
+        return revisionsOf(Objects.requireNonNull(EntryFields.parseIfHas(raise.data(), _ -> true)));
+    }
+
+    private static List<Long> revisionsOf(InternalRaftRequest request) {
+        return request.getUnknownFields().getField(EntryFields.REVISION_RAISE).getVarintList();
     }
 
     /** Returns false for any other request. Called on the apply loop. */
     public static boolean apply(InternalRaftRequest request, StoreWrites store) {
-        List<Long> revisions =
-                request.getUnknownFields().getField(EntryFields.REVISION_RAISE).getVarintList();
+        List<Long> revisions = revisionsOf(request);
         if (revisions.isEmpty()) {
             return false;
         }
-        if (store.currentRevision() == revisions.getFirst() && revisions.getLast() > revisions.getFirst()) {
+        long current = store.currentRevision();
+        if ((revisions.size() == 1 || current == revisions.getFirst()) && revisions.getLast() > current) {
             store.raiseRevision(revisions.getLast());
             LOG.atInfo()
                     .setMessage("raised the revision, and marked it as compacted")

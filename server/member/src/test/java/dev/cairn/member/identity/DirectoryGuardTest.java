@@ -61,7 +61,7 @@ class DirectoryGuardTest {
         witness.work();
         assertThatThrownBy(emptied::work)
                 .isInstanceOf(RefusedDirectoryException.class)
-                .hasMessageContaining("etcdctl member remove 2, etcdctl member add m2 --peer-urls=http://127.0.0.1:2");
+                .hasMessageContaining("etcdutl member replace");
         assertThat(emptied.inbox.isHeld()).isTrue();
         assertThat(emptied.guard.admits(new Node(3, "c").guard.introduction())).isFalse();
         assertThat(meet(new Node(2, "new"), new Node(1, "restored as well"))).isTrue();

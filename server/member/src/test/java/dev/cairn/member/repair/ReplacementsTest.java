@@ -126,10 +126,10 @@ class ReplacementsTest {
         declare(1, 2, 3);
 
         Cluster ofLearner = new Cluster(new MemberIdentity(FakeCluster.ID, learner), fake.tables);
-        new SelfPromotion(fake.parts(ofLearner, fake::read)).check(true);
+        new SelfPromotion(fake.parts(ofLearner, fake::read), false).check(true);
         assertThat(fake.proposed).isEmpty();
 
-        new SelfPromotion(fake.parts(fake.cluster, fake::read)).check(true);
+        new SelfPromotion(fake.parts(fake.cluster, fake::read), false).check(true);
         fake.applyAll();
         assertThat(fake.cluster.view().removed()).containsExactly(learner);
     }
@@ -422,12 +422,12 @@ class ReplacementsTest {
             fake.nanos += lagNanos.get();
             fake.read(read);
         };
-        SelfPromotion promotion = new SelfPromotion(fake.parts(own, reads));
+        SelfPromotion promotion = new SelfPromotion(fake.parts(own, reads), false);
 
         promotion.check(true);
         lagNanos.set(0);
         promotion.check(false);
-        new SelfPromotion(fake.parts(own, reads, "--replica")).check(true);
+        new SelfPromotion(fake.parts(own, reads, "--replica"), false).check(true);
         fake.difference = Obstacle.HASHES_DIFFER.with(1, 2);
         promotion.check(true);
         assertThat(fake.proposed).isEmpty();

@@ -1,25 +1,24 @@
 package dev.cairn.storage.check;
 
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
-import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.lmdb.PageCheck;
 import dev.cairn.mvcc.inspection.StoreInspection;
-import dev.cairn.mvcc.store.MvccStore;
-import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.SnapshotMetadata;
+import dev.cairn.storage.directory.DirectoryFacts;
+import dev.cairn.storage.directory.LogFacts;
+import dev.cairn.storage.directory.Misfit;
 import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.directory.StoreFacts;
 import dev.cairn.storage.install.StoreRecovery;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalContents;
 import dev.cairn.wal.WalException;
-import dev.cairn.wal.WalMetadata;
 import dev.cairn.wal.WalReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,14 +53,23 @@ public final class MemberCheck {
 
     private void run() throws IOException {
         AppliedState applied = content();
-        Log log = log(applied == null ? 0 : applied.index());
+        SnapshotMetadata start = start();
+        StoreFacts store = applied == null || start == null ? null : storeFacts(start);
+        LogFacts log = start == null ? null : log(start, store == null ? 0 : store.index());
         snapshots(log);
-        if (log != null && applied != null) {
-            compare(log, applied);
-            membership(log.contents().metadata());
-            if (member.hasStore() && member.database().isPresent()) {
-                compareDatabase(log, applied);
-            }
+        if (applied == null || store == null || log == null) {
+            return;
+        }
+        Misfit.of(DirectoryFacts.of(member.snap(), member.lmdb(), store, log))
+                .ifPresent(misfit -> findings.problem(misfit.text()));
+        if (store.index() != applied.index()) {
+            findings.fact("the next start replaces the store by the received snapshot of index " + store.index());
+        }
+        if (member.hasStore()) {
+            membership(store.members(), log);
+        }
+        if (member.hasStore() && member.database().isPresent()) {
+            compareDatabase(log, applied);
         }
     }
 
@@ -120,72 +128,55 @@ public final class MemberCheck {
         return null;
     }
 
-    /**
-     * The data read from a log.
-     *
-     * @param start the newest snapshot from which a member may start
-     */
-    private record Log(SnapshotMetadata start, WalContents contents, Reading reading) {}
-
-    /** Counts the entries and finds the term of one of them. */
-    private static final class Reading implements EntrySink {
-        private final long wanted;
-
-        long entries;
-
-        /** The term of the last entry that the store includes; 0 when the log does not contain it. */
-        long termOfWanted;
-
-        Reading(long wanted) {
-            this.wanted = wanted;
-        }
-
-        @Override
-        public void entry(Entry entry) {
-            entries++;
-            if (entry.index() <= wanted) {
-                termOfWanted = entry.index() == wanted ? entry.term() : 0;
-            }
-        }
-
-        @Override
-        public void restart() {
-            termOfWanted = 0;
+    private @Nullable StoreFacts storeFacts(SnapshotMetadata start) {
+        try {
+            return StoreFacts.read(member.snap(), member.lmdb(), start);
+        } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
+            findings.problem((member.hasStore() ? member.lmdb() : member.snap()) + ": " + e.getMessage());
+            return null;
         }
     }
 
-    /** Reads all records of all segments; null when that fails before the end. */
-    private @Nullable Log log(long appliedIndex) {
-        Path place = member.wal();
-        if (!Files.isDirectory(place)) {
-            findings.problem("missing WAL directory: " + place);
+    /** Reads all records of all segments, and returns the newest snapshot record; null when that fails. */
+    private @Nullable SnapshotMetadata start() {
+        if (!Files.isDirectory(member.wal())) {
+            findings.problem("missing WAL directory: " + member.wal());
             return null;
         }
         try {
             findings.at("log", 0, 1);
-            List<SnapshotMetadata> recorded = WalReader.validSnapshots(place);
-            SnapshotMetadata start = recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.get(recorded.size() - 1);
-            Reading reading = new Reading(appliedIndex);
-            WalContents contents;
-            try (WalReader reader = WalReader.open(place, start.index(), start.term())) {
-                contents = reader.read(reading);
-            }
-            findings.fact(place + ": " + contents.metadata() + ", " + reading.entries + " entries after index "
-                    + start.index() + ", last index " + contents.lastIndex() + ", commit index "
-                    + contents.hardState().commit());
-            if (contents.torn()) {
-                findings.fact(place + ": torn write at the end, which was never acknowledged;"
-                        + " the next start truncates it");
-            }
-            return new Log(start, contents, reading);
+            List<SnapshotMetadata> recorded = WalReader.validSnapshots(member.wal());
+            return recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.getLast();
         } catch (IOException e) {
-            findings.problem(
-                    e instanceof WalException ? String.valueOf(e.getMessage()) : place + ": " + GoErrors.text(e));
+            logProblem(e);
             return null;
         }
     }
 
-    private void snapshots(@Nullable Log log) throws IOException {
+    private @Nullable LogFacts log(SnapshotMetadata start, long applied) {
+        try {
+            LogFacts log = LogFacts.read(member.wal(), start, applied, EntrySink.DISCARD);
+            WalContents contents = log.contents();
+            findings.fact(member.wal() + ": " + contents.metadata() + ", " + (contents.lastIndex() - start.index())
+                    + " entries after index " + start.index() + ", last index " + contents.lastIndex()
+                    + ", commit index " + contents.hardState().commit());
+            if (contents.torn()) {
+                findings.fact(member.wal() + ": torn write at the end, which was never acknowledged;"
+                        + " the next start truncates it");
+            }
+            return log;
+        } catch (IOException e) {
+            logProblem(e);
+            return null;
+        }
+    }
+
+    private void logProblem(IOException e) {
+        findings.problem(
+                e instanceof WalException ? String.valueOf(e.getMessage()) : member.wal() + ": " + GoErrors.text(e));
+    }
+
+    private void snapshots(@Nullable LogFacts log) throws IOException {
         if (!Files.isDirectory(member.snap())) {
             return;
         }
@@ -209,30 +200,8 @@ public final class MemberCheck {
         }
     }
 
-    private void compare(Log log, AppliedState applied) {
-        long first = log.start().index();
-        long last = log.contents().lastIndex();
-        if (applied.index() > last) {
-            findings.problem(member.wal() + ": last index is " + last + ", but the store has applied index "
-                    + applied.index() + ": acknowledged entries are missing");
-        } else if (applied.index() < first) {
-            if (!Files.exists(new SnapStore(member.snap()).databaseFile(first))) {
-                findings.problem(member.wal() + ": the WAL starts after index " + first
-                        + ", but the store has applied index " + applied.index());
-            } else {
-                findings.fact("the next start replaces the store by the received snapshot of index " + first);
-            }
-        } else {
-            long there = applied.index() == first ? log.start().term() : log.reading().termOfWanted;
-            if (applied.index() > 0 && there != applied.term()) {
-                findings.problem(member.wal() + ": entry " + applied.index() + " has term " + there + ", but term "
-                        + applied.term() + " in the store: store and WAL do not match");
-            }
-        }
-    }
-
     /** Checks that a start accepts the database of etcd that lies beside the store. */
-    private void compareDatabase(Log log, AppliedState applied) {
+    private void compareDatabase(LogFacts log, AppliedState applied) {
         try {
             StoreRecovery.conflict(member.wal(), member.snap(), member.lmdb(), applied.index(), log.start())
                     .ifPresentOrElse(
@@ -244,25 +213,11 @@ public final class MemberCheck {
     }
 
     /** Checks that the member belongs to its own cluster. */
-    private void membership(WalMetadata metadata) {
-        try {
-            member.foreignLog().ifPresent(findings::problem);
-            if (member.hasStore()) {
-                storedMembers(metadata);
-            }
-        } catch (UncheckedIOException | IllegalArgumentException | StartException e) {
-            findings.problem((member.hasStore() ? member.lmdb() : member.snap()) + ": " + e.getMessage());
+    private void membership(Cluster.View view, LogFacts log) {
+        if (view.removed().contains(log.identity().memberId())) {
+            findings.problem("according to the store, " + log.contents().metadata() + " has been removed");
         }
-    }
-
-    private void storedMembers(WalMetadata metadata) throws StartException {
-        try (MvccStore store = member.openStore()) {
-            Cluster.View view = new Cluster(new MemberIdentity(metadata.clusterId(), metadata.nodeId()), store).view();
-            if (view.removed().contains(metadata.nodeId())) {
-                findings.problem("according to the store, " + metadata + " has been removed");
-            }
-            findings.fact("members: " + view.members().size() + ", cluster version "
-                    + (view.version() == null ? "not decided" : view.version()));
-        }
+        findings.fact("members: " + view.members().size() + ", cluster version "
+                + (view.version() == null ? "not decided" : view.version()));
     }
 }

@@ -7,7 +7,9 @@ import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.Runbook;
 import dev.cairn.member.api.StartException;
 import dev.cairn.storage.install.StoreRecovery;
+import dev.cairn.wal.EntrySink;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.DirectoryIteratorException;
@@ -17,6 +19,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -32,6 +35,7 @@ import org.slf4j.LoggerFactory;
  *         backup-link          which backups this cluster continues
  *         forced               exists if the last start had --force-new-cluster
  *         paired-&lt;id&gt;          the store has a file of the same name
+ *         promote              exists if the member is to promote itself, after etcdutl member replace
  *         supersedes[.pending] which clusters a recovery has replaced by this one
  *         stood-down           exists if the member must not start; says why
  *     snap/                    Raft snapshots, in etcd's format; databases received with them
@@ -144,6 +148,20 @@ public final class DataDirectory implements AutoCloseable {
         return Files.isDirectory(wal)
                 && Directories.list(wal).stream()
                         .anyMatch(file -> file.toString().endsWith(".wal"));
+    }
+
+    /**
+     * The server's refusal if the log is another member's. The store must not be open. An unreadable log or database
+     * proves nothing, and a command that needs it reports that when it reads it.
+     */
+    Optional<String> foreignLog() {
+        try {
+            return Misfit.of(DirectoryFacts.read(wal, snap(), lmdb(), EntrySink.DISCARD))
+                    .filter(Misfit::isForeign)
+                    .map(Misfit::text);
+        } catch (IOException | UncheckedIOException e) {
+            return Optional.empty();
+        }
     }
 
     /** For a command that is about to rename these directories, and must not fail halfway. */

@@ -18,10 +18,7 @@ import dev.cairn.storage.install.V2Store;
 import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.wal.EntrySink;
 import dev.cairn.wal.SnapStore;
-import dev.cairn.wal.WalContents;
-import dev.cairn.wal.WalReader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -53,54 +50,27 @@ public record EtcdDirectory(
      * @throws StartException when the files do not belong together, or are from a release that cannot be taken over
      */
     public static EtcdDirectory read(Path wal, Path snap) throws IOException, StartException {
-        SnapshotMetadata start = WalReader.newestSnapshot(wal).orElse(SnapshotMetadata.EMPTY);
-        Path database = snap.resolve("db");
+        Scan scan = new Scan();
+        DirectoryFacts facts = DirectoryFacts.read(wal, snap, snap.resolveSibling("lmdb"), scan);
+        Path database = facts.store().place();
         DatabaseSummary stored = DatabaseSummary.read(database);
-        if (stored.appliedIndex() < start.index()) {
-            // The log has a snapshot's record, but etcd ended before it had renamed the database received with it.
-            Path received = new SnapStore(snap).databaseFile(start.index());
-            DatabaseSummary newer = Files.exists(received) ? DatabaseSummary.read(received) : null;
-            if (newer == null || newer.appliedIndex() != start.index()) {
-                throw new StartException("database " + database + " has applied index " + stored.appliedIndex()
-                        + ", but the WAL in " + wal + " starts after index " + start.index() + " and "
-                        + received
-                        + " is missing or ends elsewhere: database and WAL do not match; after a restore,"
-                        + " check that it had the member's --wal-dir");
-            }
-            database = received;
-            stored = newer;
-        }
         DatabaseFile.checkStorageVersion(database, stored.storageVersion());
-        long applied = stored.appliedIndex();
-        Snapshot snapshot = snapshot(snap, start, stored);
-        Scan scan = new Scan(start, applied);
-        WalContents log;
-        try (WalReader reader = WalReader.open(wal, start.index(), start.term())) {
-            log = reader.read(scan);
+        Snapshot snapshot = snapshot(snap, facts.log().start(), stored);
+        Optional<Misfit> misfit = Misfit.of(facts);
+        if (misfit.isPresent()) {
+            throw new StartException(misfit.get().text());
         }
-        MemberIdentity identity =
-                new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
-        Optional<String> foreign = scan.tail.mismatch(wal, identity.memberId(), stored.cluster(), applied);
-        if (foreign.isEmpty()) {
-            foreign = ForeignLog.besideDatabase(wal, snap, start, log.lastIndex(), applied);
-        }
-        if (foreign.isPresent()) {
-            throw new StartException(foreign.get());
-        }
-        if (log.lastIndex() < applied) {
-            throw new StartException("the log in " + wal + " ends at entry " + log.lastIndex() + ", but " + database
-                    + " holds entries up to " + applied + "; start etcd again, and stop it when it has caught up");
-        }
+        long applied = facts.store().index();
+        MemberIdentity identity = facts.log().identity();
         EtcdMembership membership =
                 EtcdMembership.resolve(stored.cluster(), snapshot, scan.cluster.upTo(applied), identity.memberId());
-        if (!scan.tail.isJustRestored(applied)) {
+        if (!facts.isJustRestored()) {
             checkRelease(database, stored, membership.cluster());
         }
         return new EtcdDirectory(
                 identity,
                 database,
-                // A restore by etcdctl 3.4 leaves the term of the former cluster in the database, or none.
-                new AppliedState(applied, scan.appliedTerm, ByteString.EMPTY),
+                new AppliedState(applied, facts.log().appliedTerm(), ByteString.EMPTY),
                 membership,
                 scan.cluster.after(applied),
                 stored.hasRestrictedUser(),
@@ -143,33 +113,19 @@ public record EtcdDirectory(
 
     /** One pass over the log. */
     private static final class Scan implements EntrySink {
-        private final long applied;
-        private final LogTail tail;
         private final ClusterEntries cluster = new ClusterEntries();
-        private long appliedTerm;
         private boolean hasV2Writes;
-
-        Scan(SnapshotMetadata start, long applied) {
-            this.applied = applied;
-            this.appliedTerm = start.term();
-            this.tail = LogTail.withoutEntries(start);
-        }
 
         @Override
         public void entry(Entry entry) {
-            if (entry.index() == applied) {
-                appliedTerm = entry.term();
-            }
             V2Entry request = V2Entry.of(entry);
             hasV2Writes |= request != null && request.writesKey();
-            tail.entry(entry);
             cluster.entry(entry);
         }
 
         @Override
         public void restart() {
             hasV2Writes = false;
-            tail.restart();
             cluster.restart();
         }
     }

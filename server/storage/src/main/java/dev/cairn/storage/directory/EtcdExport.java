@@ -86,7 +86,7 @@ public final class EtcdExport {
         }
         DataDirectory.refuseMountPoints(lmdb);
         try (DataDirectory directory = DataDirectory.openNow(dataDir, member, walDir)) {
-            Optional<String> foreign = ForeignLog.find(directory);
+            Optional<String> foreign = directory.foreignLog();
             if (foreign.isPresent()) {
                 throw new StartException(foreign.get());
             }

@@ -1,20 +1,15 @@
 package dev.cairn.storage.directory;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.membership.Cluster;
-import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.Entry;
-import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.wal.EntrySink;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The end of the log that the Raft core needs: the entries that the store does not include yet, and the newest applied
@@ -28,8 +23,6 @@ public final class LogTail implements EntrySink {
     private final SnapshotMetadata start;
     private SnapshotMetadata before;
     private long bytes;
-    private long initialMember;
-
     /** Keeps no applied entries. */
     public LogTail(SnapshotMetadata start, AppliedState applied) {
         this(start, applied, 0, 0);
@@ -48,16 +41,8 @@ public final class LogTail implements EntrySink {
         this.bytesMax = bytesMax;
     }
 
-    /** Keeps no entries at all. It serves for {@link #mismatch}. */
-    static LogTail withoutEntries(SnapshotMetadata start) {
-        return new LogTail(start, new AppliedState(Long.MAX_VALUE, 0, ByteString.EMPTY));
-    }
-
     @Override
     public void entry(Entry entry) {
-        if (entry.index() == 1) {
-            initialMember = BootstrapLog.initialMember(entry);
-        }
         while (!entries.isEmpty() && entries.getLast().index() >= entry.index()) {
             bytes -= size(entries.removeLast());
         }
@@ -91,33 +76,6 @@ public final class LogTail implements EntrySink {
         return first != null
                 && first.index() <= applied.index()
                 && (first.index() + retained <= applied.index() || bytes > bytesMax);
-    }
-
-    /**
-     * The refusal of this log if it is not from the cluster of a store. A store that has applied nothing fits any log.
-     *
-     * @param writer the member that has written the log
-     */
-    public Optional<String> mismatch(Path wal, long writer, Cluster.View stored, long appliedIndex) {
-        // A member that joins applies the entries before its own addition, and may end among them.
-        IdSet voters = start.confState().voters();
-        long earliest = voters.isEmpty() ? initialMember : voters.get(0);
-        // The record of etcdctl 3.4 names no voters, and its restore leaves the former members in the database.
-        boolean unverifiable = isJustRestored(appliedIndex) && voters.isEmpty();
-        if (appliedIndex == 0 || unverifiable || stored.knows(writer) || stored.knows(earliest)) {
-            return Optional.empty();
-        }
-        return Optional.of("the log in " + wal + " belongs to member " + MemberIdentity.hex(writer)
-                + ", which is not in the store: log and store are from different members;"
-                + " check the data directory and --wal-dir");
-    }
-
-    /**
-     * Whether a restore has written the log, and the store has applied nothing since. Only a restore records a
-     * snapshot in the term of the bootstrap entries.
-     */
-    boolean isJustRestored(long appliedIndex) {
-        return start.term() == BootstrapLog.TERM && appliedIndex == start.index();
     }
 
     /** The place of the entry before the first one that is kept. */

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -24,7 +23,6 @@ public final class StoppedMember implements AutoCloseable {
     private final DataDirectory directory;
 
     private StoppedMember(DataDirectory directory) {
-
         this.directory = directory;
     }
 
@@ -70,8 +68,7 @@ public final class StoppedMember implements AutoCloseable {
             return;
         }
         try {
-            List<SnapshotMetadata> recorded = WalReader.validSnapshots(wal());
-            SnapshotMetadata start = recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.get(recorded.size() - 1);
+            SnapshotMetadata start = WalReader.newestSnapshot(wal()).orElse(SnapshotMetadata.EMPTY);
             WalReader.openForAppend(wal(), start.index(), start.term()).close();
         } catch (WalException.Locked e) {
             throw new StartException("data directory is in use by etcd: " + e.getMessage(), e);
@@ -106,12 +103,9 @@ public final class StoppedMember implements AutoCloseable {
         return Optional.of(directory.etcdDatabase()).filter(Files::exists);
     }
 
-    /**
-     * The server's refusal if the log is from another cluster than the store or database. Empty if it is not, or if the
-     * log or the database is unreadable. The store must not be open.
-     */
+    /** See {@link DataDirectory#foreignLog}. */
     public Optional<String> foreignLog() {
-        return ForeignLog.find(directory);
+        return directory.foreignLog();
     }
 
     /** Opens the store as it is, without applying later entries of the log. */

@@ -20,17 +20,18 @@ import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.check.DatabaseCheck;
 import dev.cairn.storage.check.Findings;
 import dev.cairn.storage.check.MemberCheck;
+import dev.cairn.storage.directory.DirectoryFacts;
 import dev.cairn.storage.directory.EtcdDirectory;
+import dev.cairn.storage.directory.LogFacts;
 import dev.cairn.storage.directory.LogTail;
+import dev.cairn.storage.directory.Misfit;
 import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.directory.StoreFacts;
 import dev.cairn.storage.install.DatabaseTables;
 import dev.cairn.storage.quorum.Survivor.Content;
 import dev.cairn.storage.quorum.Survivor.Log;
 import dev.cairn.storage.quorum.Survivor.Position;
 import dev.cairn.storage.snapshot.WorkProgress;
-import dev.cairn.wal.EntrySink;
-import dev.cairn.wal.SnapStore;
-import dev.cairn.wal.WalContents;
 import dev.cairn.wal.WalReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -64,20 +65,20 @@ public final class DirectoryInspection {
     private Survivor run(Path dataDir, boolean withoutLog) throws IOException, StartException {
         Content content = content();
         Log log = null;
-        // A recovery replaces the log even if it ignores it.
-        Optional<String> foreign = content == null ? Optional.empty() : member.foreignLog();
-        if (foreign.isPresent()) {
-            problems.add(foreign.get());
-        } else if (!withoutLog) {
-            SnapshotMetadata start = start();
-            if (start != null && content != null && content.applied().index() < start.index()) {
+        SnapshotMetadata start = withoutLog ? null : start();
+        if (start != null) {
+            StoreFacts store = content == null ? null : StoreFacts.read(member.snap(), member.lmdb(), start);
+            if (store != null && store.index() != content.applied().index()) {
                 // The member ended while it replaced its store by a snapshot from the leader.
-                content = database(new SnapStore(member.snap()).databaseFile(start.index()));
+                content = database(store.place());
             }
-            log = start == null ? null : log(start, content);
+            log = log(start, content == null ? null : store);
             if (log != null && content != null && !member.hasStore()) {
                 content = withLoggedMembers(content);
             }
+        } else if (withoutLog && content != null) {
+            // A recovery replaces the log even if it ignores it.
+            member.foreignLog().ifPresent(problems::add);
         }
         return new Survivor(dataDir, log, content, List.copyOf(problems));
     }
@@ -102,10 +103,6 @@ public final class DirectoryInspection {
     }
 
     private @Nullable Content database(Path file) throws IOException {
-        if (!Files.exists(file)) {
-            problems.add("the store is older than the log, and " + file + " is missing");
-            return null;
-        }
         FirstProblem findings = new FirstProblem();
         Optional<AppliedState> applied = DatabaseCheck.run(file, findings);
         if (applied.isEmpty() || findings.found) {
@@ -158,52 +155,39 @@ public final class DirectoryInspection {
     }
 
     /** Reads the log also if the store is damaged, because its end tells what is lost with the directory. */
-    private @Nullable Log log(SnapshotMetadata start, @Nullable Content content) throws IOException {
-        long applied = content == null ? Long.MAX_VALUE : content.applied().index();
+    private @Nullable Log log(SnapshotMetadata start, @Nullable StoreFacts store) throws IOException {
+        long applied = store == null ? Long.MAX_VALUE : store.index();
         LogTail tail = new LogTail(start, new AppliedState(applied, 0, ByteString.EMPTY));
         EntryDigests entries = new EntryDigests(start.index());
-        WalContents log;
-        try (WalReader reader = WalReader.open(member.wal(), start.index(), start.term())) {
-            log = reader.read(both(tail, entries));
+        LogFacts log;
+        try {
+            log = LogFacts.read(member.wal(), start, applied, tail.andThen(entries));
         } catch (IOException e) {
             logProblem(GoErrors.text(e));
             return null;
         }
-        Position last = new Position(tail.before().term(), tail.before().index());
-        if (content != null && !last.equals(content.applied())) {
-            logProblem("the store ends at " + content.applied() + ", but the log in " + member.wal()
-                    + " does not have that entry");
+        Misfit misfit = store == null
+                ? null
+                : Misfit.of(DirectoryFacts.of(member.snap(), member.lmdb(), store, log))
+                        .orElse(null);
+        if (misfit != null && misfit.isForeign()) {
+            problems.add(misfit.text());
+            return null;
+        }
+        if (misfit != null) {
+            logProblem(misfit.text());
             return null;
         }
         List<Entry> unapplied = tail.unappliedEntries();
-        long term = unapplied.isEmpty()
-                ? last.term()
-                : unapplied.get(unapplied.size() - 1).term();
-        MemberIdentity identity =
-                new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
+        long term =
+                unapplied.isEmpty() ? tail.before().term() : unapplied.getLast().term();
         return new Log(
-                identity,
-                new Position(term, log.lastIndex()),
-                Math.max(log.hardState().commit(), content == null ? 0 : applied),
+                log.identity(),
+                new Position(term, log.contents().lastIndex()),
+                Math.max(log.contents().hardState().commit(), store == null ? 0 : applied),
                 unapplied.stream().anyMatch(entry -> entry.type() != EntryType.NORMAL),
                 entries,
-                DirectoryIdFile.read(member.wal(), identity));
-    }
-
-    private static EntrySink both(EntrySink first, EntrySink second) {
-        return new EntrySink() {
-            @Override
-            public void entry(Entry entry) {
-                first.entry(entry);
-                second.entry(entry);
-            }
-
-            @Override
-            public void restart() {
-                first.restart();
-                second.restart();
-            }
-        };
+                DirectoryIdFile.read(member.wal(), log.identity()));
     }
 
     private void logProblem(String what) {

@@ -1,15 +1,24 @@
 package dev.cairn.storage.recovery;
 
+import dev.cairn.config.ServerConfig;
+import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.identity.SupersededHistories;
+import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.restore.RevisionBump;
+import dev.cairn.member.restore.RevisionRaise;
+import dev.cairn.raft.message.Entry;
+import dev.cairn.raft.message.EntryType;
 import dev.cairn.storage.directory.BackupLink;
+import dev.cairn.storage.directory.ForceNewCluster;
+import dev.cairn.storage.directory.LogFacts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,17 +36,30 @@ final class ForcedBootstrap {
         this.log = log;
     }
 
-    /** The first revision of a cluster that is forced now, from a store with at most this one. */
-    static long revisionAbove(long revision) throws IOException {
-        return RevisionBump.ofUndated(revision, Instant.now());
-    }
-
     /**
      * Begins a new bootstrap, which supersedes the present one. After a crash, the next start does so again.
      *
-     * @param members the members of the present bootstrap, including this one
+     * @param revision that of the store
+     * @return the entries that remove the other members and raise the revision. The lost members may have shown later
+     *     revisions to clients, whose watches and caches would otherwise stay stale
      */
-    void begin(MemberIdentity identity, List<Member> members, long revision) throws IOException {
+    List<Entry> begin(ServerConfig config, LogFacts facts, Cluster.View applied, List<Entry> unapplied, long revision)
+            throws IOException, StartException {
+        long term = facts.contents().hardState().term();
+        long last = facts.contents().lastIndex();
+        List<Entry> entries = new ArrayList<>(
+                ForceNewCluster.entries(applied, unapplied, facts.identity().memberId(), term, last));
+        long first = revision;
+        if (config.forceNewClusterBumpsRevision()) {
+            first = RevisionBump.ofUndated(RevisionRaise.highestAfter(revision, unapplied), Instant.now());
+            entries.add(new Entry(term, last + 1 + entries.size(), EntryType.NORMAL, RevisionRaise.to(first)));
+        }
+        supersede(facts.identity(), ForceNewCluster.members(applied, unapplied), first);
+        return entries;
+    }
+
+    /** @param members the members of the present bootstrap, including this one */
+    void supersede(MemberIdentity identity, List<Member> members, long revision) throws IOException {
         DirectoryIdFile.Content former = DirectoryIdFile.read(log, identity);
         SupersededHistories.load(log)
                 .and(identity.clusterId(), former == null ? null : former.ids(), members)

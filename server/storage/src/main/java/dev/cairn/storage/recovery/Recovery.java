@@ -20,10 +20,13 @@ import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.directory.BootstrapLog;
+import dev.cairn.storage.directory.DirectoryFacts;
 import dev.cairn.storage.directory.EtcdDirectory;
-import dev.cairn.storage.directory.ForceNewCluster;
+import dev.cairn.storage.directory.LogFacts;
 import dev.cairn.storage.directory.LogTail;
+import dev.cairn.storage.directory.Misfit;
 import dev.cairn.storage.directory.Pairing;
+import dev.cairn.storage.directory.StoreFacts;
 import dev.cairn.storage.install.StoreRecovery;
 import dev.cairn.wal.SnapListener;
 import dev.cairn.wal.SnapStore;
@@ -39,7 +42,6 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,10 +53,8 @@ import org.slf4j.LoggerFactory;
  * leader, because every initial member writes the same ones.
  *
  * <p><b>Restarting.</b> The store knows the last entry that it contains durably. Entries up to that one are not
- * replayed ({@link LogTail} keeps some of them for followers that lag), and no later one is skipped. So the log must
- * reach back to that entry and must not end before it, because an entry is written to the log before the store. A data
- * directory that violates this was damaged or combined from two directories, and is refused. So is a log that was
- * written with another store ({@link Pairing}).
+ * replayed ({@link LogTail} keeps some of them for followers that lag), and no later one is skipped. A data directory
+ * whose log and store do not allow that is refused ({@link Misfit}).
  */
 public final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
@@ -63,7 +63,7 @@ public final class Recovery {
     public record Paths(Path wal, Path snap, Path lmdb) {}
 
     /** A log that has been read to its end and is open for appends. */
-    private record ReadLog(WalReader reader, WalContents contents, LogTail tail) {}
+    private record ReadLog(WalReader reader, LogFacts facts, LogTail tail) {}
 
     private final ServerConfig config;
     private final LoopLimits limits;
@@ -75,10 +75,6 @@ public final class Recovery {
     private final SnapStore snapshots;
     private final Pairing pairing;
     private final ForceMarker force;
-
-    /** The revision at which a forced cluster must begin before it counts as forced; 0 if there is none to raise. */
-    private long raisedRevision;
-
     /** @param replacements returns the options of a store that is built in a directory to replace the member's */
     public Recovery(
             ServerConfig config,
@@ -130,9 +126,7 @@ public final class Recovery {
     /** The last step of a start, when the log is complete. Closes the log after a failure. */
     private void recordStart(WalWriter writer) throws IOException {
         try {
-            if (raisedRevision == 0) {
-                force.record();
-            }
+            force.record();
             pairing.establish();
         } catch (IOException e) {
             closeQuietly(writer);
@@ -155,7 +149,10 @@ public final class Recovery {
     /** Whether the existing store is as {@link #create} leaves it when the process ends before the log exists. */
     public boolean isStoreUnused() {
         try (MvccStore store = MvccStore.open(storeOptions)) {
-            return store.appliedState().index() == 0 && store.currentRevision() == 1 && knownMembers(store) == 0;
+            StoreFacts stored = StoreFacts.of(paths.lmdb(), store);
+            return stored.index() == 0
+                    && store.currentRevision() == 1
+                    && stored.members().members().isEmpty();
         }
     }
 
@@ -181,16 +178,6 @@ public final class Recovery {
                     .addKeyValue("marker", force.file())
                     .log();
         }
-        RecoveredState state = open(forces, peers);
-        if (raisedRevision == 0) {
-            return state;
-        }
-        ForcedRevision.raise(state, raisedRevision, paths.lmdb(), replacements, config.skipsV2Check());
-        raisedRevision = 0;
-        return open(false, peers);
-    }
-
-    private RecoveredState open(boolean forces, PeerReleases peers) throws IOException, StartException {
         // The newest snapshot record from which the log can be read; the start of the log if there is none.
         SnapshotMetadata start = WalReader.newestSnapshot(wal).orElse(SnapshotMetadata.EMPTY);
         StoreRecovery stores = new StoreRecovery(wal, paths.snap(), paths.lmdb(), replacements);
@@ -203,17 +190,12 @@ public final class Recovery {
         MvccStore store = stores.open(storeOptions, start);
         ReadLog log = null;
         try {
-            AppliedState applied = store.appliedState();
-            if (start.index() > applied.index()) {
-                throw DamagedMemberException.incomplete(
-                        "the store ends at entry " + applied.index() + ", but the log in " + wal
-                                + " starts after entry " + start.index()
-                                + ": the store is an older copy or from another member");
-            }
+            StoreFacts stored = StoreFacts.of(paths.lmdb(), store);
             // The only member of a cluster needs no entries that are already applied.
-            long retained = knownMembers(store) > 1 ? config.snapshotCatchupEntries() : 0;
-            log = readRepairing(start, applied, retained);
-            return resume(store, start, log, forces);
+            long retained = stored.members().members().size() > 1 ? config.snapshotCatchupEntries() : 0;
+            log = readRepairing(start, store.appliedState(), retained);
+            check(DirectoryFacts.of(paths.snap(), paths.lmdb(), stored, log.facts()));
+            return resume(store, stored.members(), log, forces);
         } catch (IOException | StartException | RuntimeException e) {
             store.close();
             if (log != null) {
@@ -227,7 +209,7 @@ public final class Recovery {
     private ReadLog readRepairing(SnapshotMetadata start, AppliedState applied, long retained) throws IOException {
         long bytesMax = limits.retainedBytesMax(retained);
         try {
-            return read(start, new LogTail(start, applied, retained, bytesMax));
+            return read(start, applied, new LogTail(start, applied, retained, bytesMax));
         } catch (WalException.Torn e) {
             LOG.atWarn()
                     .setMessage("repairing the write-ahead log; its last write is incomplete")
@@ -235,47 +217,43 @@ public final class Recovery {
                     .addKeyValue("offset", e.offset())
                     .log();
             WalRepair.repair(wal);
-            return read(start, new LogTail(start, applied, retained, bytesMax));
+            return read(start, applied, new LogTail(start, applied, retained, bytesMax));
         }
     }
 
-    private ReadLog read(SnapshotMetadata start, LogTail tail) throws IOException {
+    private ReadLog read(SnapshotMetadata start, AppliedState applied, LogTail tail) throws IOException {
         WalReader reader = WalReader.openForAppend(wal, start.index(), start.term());
         try {
-            return new ReadLog(reader, reader.read(tail), tail);
+            return new ReadLog(reader, LogFacts.read(wal, reader, start, applied.index(), tail), tail);
         } catch (IOException | RuntimeException e) {
             closeQuietly(reader);
             throw e;
         }
     }
 
-    private RecoveredState resume(MvccStore store, SnapshotMetadata start, ReadLog read, boolean forces)
+    private void check(DirectoryFacts facts) throws StartException {
+        Misfit misfit = Misfit.of(facts).orElse(null);
+        if (misfit != null && misfit.isForeign()) {
+            throw new StartException(misfit.text());
+        }
+        // A removed member hears that first, because the damage no longer matters.
+        new StartRules(config).check(facts.log().identity(), facts.store().members());
+        if (misfit != null) {
+            throw DamagedMemberException.incomplete(misfit.text());
+        }
+    }
+
+    private RecoveredState resume(MvccStore store, Cluster.View members, ReadLog read, boolean forces)
             throws IOException, StartException {
-        WalContents log = read.contents();
+        WalContents log = read.facts().contents();
         LogTail tail = read.tail();
         long applied = store.appliedState().index();
-        MemberIdentity identity =
-                new MemberIdentity(log.metadata().clusterId(), log.metadata().nodeId());
-        // This comes first: the log of another member is a mistake in the flags, and no damage.
-        Cluster.View members = checkedMembers(identity, store, tail);
-        if (log.lastIndex() < applied) {
-            throw DamagedMemberException.incomplete("the log in " + wal + " ends at entry " + log.lastIndex()
-                    + ", but the store holds entries up to " + applied
-                    + ": acknowledged entries are missing from the log");
-        }
+        MemberIdentity identity = read.facts().identity();
         HardState logged = log.hardState();
-        List<Entry> forced = List.of();
-        if (forces) {
-            List<Entry> unapplied = tail.unappliedEntries();
-            forced = ForceNewCluster.entries(members, unapplied, identity.memberId(), logged.term(), log.lastIndex());
-            long revision = store.currentRevision();
-            if (config.forceNewClusterBumpsRevision()) {
-                // No entry makes more than one revision.
-                raisedRevision = ForcedBootstrap.revisionAbove(revision + unapplied.size());
-            }
-            new ForcedBootstrap(wal)
-                    .begin(identity, ForceNewCluster.members(members, unapplied), Math.max(revision, raisedRevision));
-        }
+        List<Entry> forced = forces
+                ? new ForcedBootstrap(wal)
+                        .begin(config, read.facts(), members, tail.unappliedEntries(), store.currentRevision())
+                : List.of();
         forced.forEach(tail::entry);
         logRestored(store, members, identity);
         // Applied entries are committed, even if the last hard state on disk has a lower commit index.
@@ -308,7 +286,7 @@ public final class Recovery {
                 storage,
                 store,
                 snapshots,
-                start.index(),
+                read.facts().start().index(),
                 members.members().size() == 1);
     }
 
@@ -333,26 +311,6 @@ public final class Recovery {
                     .addKeyValue("cluster-version", members.version())
                     .log();
         }
-    }
-
-    private Cluster.View checkedMembers(MemberIdentity identity, MvccStore store, LogTail tail)
-            throws IOException, StartException {
-        Cluster.View members = new Cluster(identity, store).view();
-        Optional<String> mismatch = tail.mismatch(
-                wal, identity.memberId(), members, store.appliedState().index());
-        if (mismatch.isPresent()) {
-            throw new StartException(mismatch.get());
-        }
-        Optional<String> unpaired = pairing.mismatch();
-        if (unpaired.isPresent()) {
-            throw new StartException(unpaired.get());
-        }
-        new StartRules(config).check(identity, members);
-        return members;
-    }
-
-    private static int knownMembers(MvccStore store) {
-        return new Cluster(new MemberIdentity(0, 0), store).view().members().size();
     }
 
     /** Closes a resource after a failed start, whose cause matters more than a failure here. */

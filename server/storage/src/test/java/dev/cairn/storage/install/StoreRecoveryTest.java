@@ -256,7 +256,7 @@ class StoreRecoveryTest {
         Databases.member(40, 20).write(snap.resolve("db"));
         assertThatThrownBy(this::open)
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("0000000000000190.snap.db");
+                .hasMessageContainingAll("ends at entry 40", "starts after entry 400");
         Databases.member(400, 30).write(snap.resolve("0000000000000190.snap.db"));
         assertRecovered(400, 30);
 

@@ -24,7 +24,7 @@ class ForcedBootstrapTest {
 
     /** Returns the bootstrap ID afterwards; 0 for none. */
     private long force() throws IOException {
-        new ForcedBootstrap(log).begin(IDENTITY, List.of(), 7);
+        new ForcedBootstrap(log).supersede(IDENTITY, List.of(), 7);
         DirectoryIdFile.Content content = DirectoryIdFile.read(log, IDENTITY);
         return content == null ? 0 : content.ids().bootstrapId();
     }

@@ -14,7 +14,6 @@ import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.identity.SupersededHistories;
 import dev.cairn.member.loop.LoopLimits;
-import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.restore.RevisionBump;
@@ -44,6 +43,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -68,8 +68,6 @@ class RestartTest {
     @TempDir
     Path temp;
 
-    private boolean copyFails;
-
     /** Bootstraps or restarts a member of {@link #THREE}. */
     private RecoveredState open(long id, String data, String log, boolean forced, String... more) throws Exception {
         List<String> flags = new ArrayList<>(List.of(
@@ -83,7 +81,7 @@ class RestartTest {
                 LoopLimits.forHeap(config.heapBytes()),
                 new Recovery.Paths(config.walDir(), snap, lmdb),
                 StoreOptions.lmdb(lmdb, 0),
-                path -> copyFails ? StoreOptions.lmdb(Path.of("/dev/null"), 0) : StoreOptions.lmdb(path, 0),
+                path -> StoreOptions.lmdb(path, 0),
                 WalOptions.of(Runnable::run, WalListener.NONE).withSegmentBytes(1 << 16),
                 SnapListener.NONE);
         return WalDirectory.exists(config.walDir())
@@ -272,16 +270,11 @@ class RestartTest {
         RecoveredState state = open(1, "data", "log", forced);
         try {
             MvccStore store = state.store();
+            LogReplay.apply(store, state.committedEntries(), false);
             assertThat(store.currentRevision())
                     .isGreaterThan(RevisionBump.MARGIN)
                     .isEqualTo(store.compactedRevision());
             assertThat(store.holdsAny(KeyRange.ofPrefix(KEY))).isTrue();
-            assertThat(state.raftStorage().firstIndex())
-                    .as("a new member must not replay the log to the old revision")
-                    .isEqualTo(6);
-            assertThat(new Cluster(state.identity(), store).view().members())
-                    .as("the former peers, which are searched for rivals")
-                    .hasSize(3);
             DatabaseExport.writeSnapshot(store, temp.resolve("snapshot"), (done, all) -> {});
             try (DatabaseFile saved = DatabaseFile.open(temp.resolve("snapshot"), false, WorkProgress.UNSEEN)) {
                 assertThat(NewestRevision.of(saved).revision()).isEqualTo(store.currentRevision());
@@ -302,12 +295,11 @@ class RestartTest {
     }
 
     @Test
-    void shouldRaiseTheRevisionAtTheNextStartAfterAFailure() throws Exception {
+    void shouldForceAboveARaiseThatIsNotAppliedYet() throws Exception {
         logWrite();
-        copyFails = true;
-        assertThatThrownBy(() -> start("data", "log", true)).hasMessageContaining(KEEP_REVISION);
-        copyFails = false;
-        assertRaised(true);
+        start("data", "log", true);
+        start("data", "log", false);
+        assertThat(assertRaised(true)).isGreaterThan(RevisionBump.ofDate(Instant.now()) + RevisionBump.MARGIN / 2);
     }
 
     @Test
@@ -319,20 +311,20 @@ class RestartTest {
         close(state);
     }
 
-    /** The removals are not applied here, so each start that forces appends the two removals again. */
+    /** The removals are not applied here, so each start that forces appends the two removals and a raise again. */
     @Test
     void shouldForceOnlyWhenTheFlagAppears() throws Exception {
         assertThat(start("data", "log", false)).isEqualTo(3);
-        assertThat(start("data", "log", true)).isEqualTo(5);
+        assertThat(start("data", "log", true)).isEqualTo(6);
         String superseded = SupersededHistories.load(temp.resolve("log")).toString();
         assertThat(superseded).startsWith("7/0/1=0,2=0,3=0/");
-        assertThat(start("data", "log", true)).isEqualTo(5);
+        assertThat(start("data", "log", true)).isEqualTo(6);
         assertThat(SupersededHistories.load(temp.resolve("log"))).hasToString(superseded);
 
-        assertThat(start("data", "log", false)).isEqualTo(5);
-        assertThat(start("data", "log", true)).isEqualTo(7);
-        Files.delete(temp.resolve("log/forced"));
+        assertThat(start("data", "log", false)).isEqualTo(6);
         assertThat(start("data", "log", true)).isEqualTo(9);
+        Files.delete(temp.resolve("log/forced"));
+        assertThat(start("data", "log", true)).isEqualTo(12);
     }
 
     @Test
