@@ -57,5 +57,7 @@ public interface EtcdClient extends AutoCloseable {
     EtcdClient withExecutor(Executor executor);
     default KeyValue update(String key, Function<Optional<String>, String> change) { throw new Error(); }
     KeyValue updateBytes(String key, Function<Optional<byte[]>, byte[]> change);
+    default Optional<KeyValue> compute(String key, Function<Optional<String>, Optional<String>> change) { throw new Error(); }
+    Optional<KeyValue> computeBytes(String key, Function<Optional<byte[]>, Optional<byte[]>> change);
     EtcdClient as(Supplier<Credentials> credentials);
 }

@@ -1,22 +1,23 @@
 package dev.cairn.embedded;
 
 import dev.cairn.client.Credentials;
-import java.util.function.Supplier;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.time.Duration;
-import java.time.Instant;
 import dev.cairn.client.EtcdClient;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.nio.file.Path;
-import java.net.URI;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 public final class EtcdNode implements AutoCloseable {
     private EtcdNode() {}
     public static Builder builder() { throw new Error(); }
+    public static void holdLogsUntil(java.util.concurrent.Future<?> ready) { throw new Error(); }
     public String name() { throw new Error(); }
     public CompletableFuture<Void> ready() { throw new Error(); }
     public EtcdClient client() { throw new Error(); }

@@ -6,6 +6,14 @@ import dev.cairn.client.EtcdClient;
 import dev.cairn.client.KeyRange;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.KV;
+import io.etcd.jetcd.KeyValue;
+import io.etcd.jetcd.kv.TxnResponse;
+import io.etcd.jetcd.op.Cmp;
+import io.etcd.jetcd.op.CmpTarget;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.GetOption;
+import io.etcd.jetcd.options.PutOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
@@ -32,6 +40,7 @@ public final class RemoteBenchmark {
     private record Contender(
             BiConsumer<String, String> put,
             Consumer<String> get,
+            Consumer<String> increment,
             BiFunction<String, Consumer<String>, AutoCloseable> watch) {}
 
     private record Result(double perSecond, double p99Micros) {}
@@ -49,6 +58,7 @@ public final class RemoteBenchmark {
             Contender ours = new Contender(
                     client::put,
                     client::get,
+                    key -> client.update(key, old -> next(old.orElse("0"))),
                     (key, listener) -> client.watch(KeyRange.key(key))
                             .forEach(events -> listener.accept(
                                     events.get(0).current().orElseThrow().value())));
@@ -56,6 +66,7 @@ public final class RemoteBenchmark {
                     (key, value) ->
                             jetcd.getKVClient().put(bytes(key), bytes(value)).join(),
                     key -> jetcd.getKVClient().get(bytes(key)).join(),
+                    key -> increment(jetcd.getKVClient(), bytes(key)),
                     (key, listener) -> jetcd.getWatchClient()
                             .watch(
                                     bytes(key),
@@ -75,10 +86,41 @@ public final class RemoteBenchmark {
                         theirs,
                         calls(callers, (each, key) -> each.get().accept(key)));
             }
+            for (int callers : new int[] {100, 8, 1}) {
+                compare(
+                        "update, callers: " + callers,
+                        ours,
+                        theirs,
+                        calls(callers, (each, _) -> each.increment().accept("/keys/counter")));
+            }
             compare("event, watchers: " + EVENT_WATCHERS, ours, theirs, RemoteBenchmark::events);
         }
         // jetcd leaves threads that are no daemons.
         System.exit(0);
+    }
+
+    private static String next(String number) {
+        return Long.toString(Long.parseLong(number) + 1);
+    }
+
+    /** The usual loop with jetcd. Unlike {@code update}, it cannot tell what became of a lost response. */
+    private static void increment(KV store, ByteSequence key) {
+        List<KeyValue> read = store.get(key).join().getKvs();
+        while (true) {
+            long revision = read.isEmpty() ? 0 : read.getFirst().getModRevision();
+            String value =
+                    next(read.isEmpty() ? "0" : read.getFirst().getValue().toString(UTF_8));
+            TxnResponse response = store.txn()
+                    .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(revision)))
+                    .Then(Op.put(key, bytes(value), PutOption.DEFAULT))
+                    .Else(Op.get(key, GetOption.DEFAULT))
+                    .commit()
+                    .join();
+            if (response.isSucceeded()) {
+                return;
+            }
+            read = response.getGetResponses().getFirst().getKvs();
+        }
     }
 
     private static ByteSequence bytes(String text) {

@@ -110,6 +110,8 @@ public interface EtcdClient extends AutoCloseable {
      * the function may run several times. It runs on this thread, and gets nothing if the key does not exist. What it
      * throws ends the call.
      *
+     * <p>The callers of one client take turns for a key, so a function should not block.
+     *
      * <p>To find out what became of a write whose response is lost, the call keeps a receipt while it runs. The user must
      * be allowed to read and write the keys under {@code "/cairn/receipts/" + key + "/"}.
      *
@@ -117,6 +119,22 @@ public interface EtcdClient extends AutoCloseable {
      *     other reason, nothing was written
      */
     KeyValue updateBytes(String key, Function<Optional<byte[]>, byte[]> change);
+
+    /** Changes a text like {@link #computeBytes}. */
+    default Optional<KeyValue> compute(String key, Function<Optional<String>, Optional<String>> change) {
+        Objects.requireNonNull(change, "change");
+        return computeBytes(key, old -> {
+            Optional<String> text = old.map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+            Optional<String> next = change.apply(text);
+            return next.equals(text) ? old : next.map(value -> value.getBytes(StandardCharsets.UTF_8));
+        });
+    }
+
+    /**
+     * Like {@link #updateBytes}, but an empty result of the function deletes the key, and the same value leaves it
+     * unchanged. Returns the key as it is afterwards.
+     */
+    Optional<KeyValue> computeBytes(String key, Function<Optional<byte[]>, Optional<byte[]>> change);
 
     /** Deletes a key, and returns whether it existed. */
     default boolean delete(String key) {

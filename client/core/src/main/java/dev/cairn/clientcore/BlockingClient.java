@@ -153,7 +153,16 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public KeyValue updateBytes(String key, Function<Optional<byte[]>, byte[]> change) {
-        return new AtomicUpdate(this, key, change).run();
+        Objects.requireNonNull(change, "change");
+        return new AtomicUpdate(
+                        this, key, old -> Optional.of(Objects.requireNonNull(change.apply(old), "the new value")), true)
+                .run()
+                .orElseThrow();
+    }
+
+    @Override
+    public Optional<KeyValue> computeBytes(String key, Function<Optional<byte[]>, Optional<byte[]>> change) {
+        return new AtomicUpdate(this, key, Objects.requireNonNull(change, "change"), false).run();
     }
 
     @Override

@@ -55,6 +55,7 @@ public final class Connection {
     final Contenders contenders;
     final QuorumMonitor quorum;
     final Counters counters = new Counters();
+    final UpdateQueues updates = new UpdateQueues();
 
     /** The heap that the keys of all unfinished listings take. */
     long listedBytes;

@@ -1,5 +1,6 @@
 package dev.cairn.remote;
 
+import dev.cairn.crypto.tls.FrameLogs;
 import dev.cairn.crypto.tls.NettyTls;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SystemNames;
@@ -71,6 +72,7 @@ final class Dialer {
     private final int responseBytesMax;
 
     Dialer(Supplier<SSLContext> tls, @Nullable String tlsServerName, long responseBytesMax) {
+        FrameLogs.silence();
         this.tlsServerName = tlsServerName;
         this.tls = tls;
         this.responseBytesMax = (int) Math.min(Integer.MAX_VALUE, responseBytesMax);

@@ -33,18 +33,22 @@ record BootVersion(String text) {
             return Optional.empty();
         }
         return Optional.of(unsupported() + " "
-                + (major() < SUPPORTED
+                + (isOlder()
                         ? "The health indicator etcd is missing there. Upgrade Spring Boot."
                         : "Some of its beans may be missing. Upgrade the starter."));
     }
 
     /** The start must fail. Without the bean, an application might fall back to locks that exclude no other process. */
     void requireLockRegistry() {
-        if (major() < SUPPORTED) {
+        if (isOlder()) {
             throw new SetupException(
                     unsupported() + " Its LockRegistry cannot work there.",
                     "Upgrade Spring Boot, or declare a LockRegistry bean.");
         }
+    }
+
+    boolean isOlder() {
+        return major() < SUPPORTED;
     }
 
     private int major() {

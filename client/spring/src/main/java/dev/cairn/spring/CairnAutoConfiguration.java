@@ -11,11 +11,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
@@ -37,6 +40,7 @@ import org.springframework.integration.support.locks.LockRegistry;
  */
 @AutoConfiguration
 @Conditional(BootVersion.StarterCheck.class)
+@ConditionalOnBooleanProperty(name = CloudProperties.ENABLED, matchIfMissing = true)
 @EnableConfigurationProperties(CairnProperties.class)
 @Import(NodeConfiguration.class)
 public final class CairnAutoConfiguration {
@@ -45,6 +49,15 @@ public final class CairnAutoConfiguration {
     private static final String LOCK_REGISTRY = "cairnLockRegistry";
 
     CairnAutoConfiguration() {}
+
+    @Bean
+    static BeanFactoryPostProcessor cairnPropertyNamesCheck(Environment environment) {
+        return _ -> {
+            Binder binder = Binder.get(environment);
+            PropertyNames.check(binder);
+            PropertyNames.warningOfConsul(binder).ifPresent(CairnAutoConfiguration::warn);
+        };
+    }
 
     /** Spring reads the imported configuration first, so this bean exists only if there is no node. */
     @Bean(CLIENT)
@@ -57,7 +70,7 @@ public final class CairnAutoConfiguration {
     /** Fails the start if the application would use another cluster than the one that has configured it. */
     @Bean
     SmartInitializingSingleton cairnImportCheck(CairnProperties properties, ConfigurableEnvironment environment) {
-        return () -> ImportedKeys.of(environment).ifPresent(imported -> imported.requireSameCluster(properties));
+        return () -> ConfigImport.of(environment).ifPresent(imported -> imported.requireSameCluster(properties));
     }
 
     /**
@@ -89,6 +102,13 @@ public final class CairnAutoConfiguration {
         };
     }
 
+    /** Whether the client is the one that the properties describe. */
+    static boolean declaresClient(ConfigurableListableBeanFactory beans) {
+        return isDeclaredBy(beans, CLIENT, CairnAutoConfiguration.class)
+                || (isDeclaredBy(beans, NODE, NodeConfiguration.class)
+                        && isDeclaredBy(beans, CLIENT, NodeConfiguration.class));
+    }
+
     private static boolean isDeclaredBy(ConfigurableListableBeanFactory beans, String bean, Class<?> configuration) {
         return beans.containsBeanDefinition(bean)
                 && configuration.getName().equals(beans.getBeanDefinition(bean).getFactoryBeanName());
@@ -109,6 +129,13 @@ public final class CairnAutoConfiguration {
             EtcdHealthIndicator indicator = new EtcdHealthIndicator(client);
             failures.ifAvailable(node -> node.addListener(indicator::nodeFailed));
             return indicator;
+        }
+
+        @Bean
+        @Conditional(ConfigImport.IsActive.class)
+        @ConditionalOnEnabledHealthIndicator("etcd-config")
+        ConfigHealthIndicator etcdConfigHealthIndicator(ConfigurableEnvironment environment) {
+            return new ConfigHealthIndicator(ConfigImport.of(environment).orElseThrow());
         }
     }
 
@@ -137,6 +164,10 @@ public final class CairnAutoConfiguration {
 
         @Override
         public void afterSingletonsInstantiated() {
+            ConfigImport.of(beans.getBean(ConfigurableEnvironment.class))
+                    .filter(imported -> !imported.contexts.isEmpty())
+                    .ifPresent(imported ->
+                            beans.getBeanProvider(MeterRegistry.class).ifUnique(new ConfigMeters(imported)::bindTo));
             if (beans.getBeanNamesForType(EtcdClientMetrics.class).length == 0) {
                 beans.getBeanProvider(MeterRegistry.class)
                         .ifUnique(registry ->

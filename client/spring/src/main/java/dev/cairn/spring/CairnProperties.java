@@ -28,7 +28,7 @@ import org.yaml.snakeyaml.reader.UnicodeReader;
  *
  * <p>Files are strings, because Spring's conversion to a path looks for a relative name on the class path first.
  */
-@ConfigurationProperties(prefix = "cairn", ignoreUnknownFields = false)
+@ConfigurationProperties("cairn")
 record CairnProperties(
         @DefaultValue List<String> endpoints,
         @DefaultValue Tls tls,

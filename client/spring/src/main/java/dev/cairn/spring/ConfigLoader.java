@@ -2,30 +2,24 @@ package dev.cairn.spring;
 
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException;
-import dev.cairn.client.Op;
-import dev.cairn.client.Page;
-import dev.cairn.client.Query;
-import dev.cairn.client.Txn;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.IntStream;
+import java.util.function.UnaryOperator;
 import org.apache.commons.logging.Log;
 import org.springframework.boot.context.config.ConfigData;
 import org.springframework.boot.context.config.ConfigDataLoader;
 import org.springframework.boot.context.config.ConfigDataLoaderContext;
 import org.springframework.boot.logging.DeferredLogFactory;
-import org.springframework.core.env.MapPropertySource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Reads all contexts of an import in one transaction, at the start and at each refresh. Stateless.
- *
- * <p>A refresh replaces the sources that are returned and keeps the others. So each context has a source even if it has
- * no keys, and after a failure none has, which leaves the last good values in place.
+ * Gives Spring the sources of an import. At the start it reads them with a client of its own. During a refresh it takes
+ * those that the {@link ConfigRefresher} has read with the application's client. Stateless.
  */
 final class ConfigLoader implements ConfigDataLoader<ConfigResolver.Resource> {
     static final boolean CAN_EMBED =
             ClassUtils.isPresent("dev.cairn.embedded.EtcdNode", ConfigLoader.class.getClassLoader());
+
+    /** Spring runs the import again on the thread that refreshes, and gives it no access to beans. */
+    static final ScopedValue<ConfigData> REFRESHED = ScopedValue.newInstance();
 
     private final Log log;
 
@@ -35,36 +29,24 @@ final class ConfigLoader implements ConfigDataLoader<ConfigResolver.Resource> {
 
     @Override
     public ConfigData load(ConfigDataLoaderContext context, ConfigResolver.Resource resource) {
-        ImportedKeys keys = resource.keys;
-        List<MapPropertySource> sources = new ArrayList<>(List.of(keys));
-        try {
-            List<Page> pages = keys.contexts.isEmpty() ? List.of() : read(resource);
-            sources.addAll(IntStream.range(0, pages.size())
-                    .mapToObj(i ->
-                            new ContextSource(keys.contexts.get(i), pages.get(i).keyValues(), keys.settings))
-                    .toList());
-        } catch (EtcdException e) {
-            String problem = "The configuration under " + keys.contexts + " cannot be read: " + e.getMessage();
-            if (!resource.mayFail) {
-                throw new SetupException(
-                        problem,
-                        "Check the cluster and the properties under cairn, or import optional:etcd: to start without it.",
-                        e);
-            }
-            log.warn(problem);
+        if (REFRESHED.isBound()) {
+            return REFRESHED.get();
         }
-        return new ConfigData(sources, ConfigData.Option.IGNORE_IMPORTS, ConfigData.Option.IGNORE_PROFILES);
-    }
-
-    private static List<Page> read(ConfigResolver.Resource resource) {
-        CairnProperties connection = resource.keys.connection;
-        try (EtcdClient client = connection.node() != null && CAN_EMBED
-                ? Clients.configure(Nodes.client(connection), connection, connection::credentials)
-                : Clients.connect(connection, () -> Clients.bundles(resource.binder), connection::credentials)) {
-            return client.commit(Txn.of(resource.keys.contexts.stream()
-                            .map(context -> Op.get(Query.prefix(context)))
-                            .toArray(Op[]::new)))
-                    .pages();
+        ConfigImport imported = resource.imported;
+        if (imported.contexts.isEmpty()) {
+            return imported.dataOf(ConfigReading.NONE);
+        }
+        try (EtcdClient client = imported.connect()) {
+            imported.confirm(ConfigReading.read(client, imported.contexts, UnaryOperator.identity()));
+            return imported.dataOf(imported.state().inUse());
+        } catch (EtcdException e) {
+            SetupException failure = imported.unreadable(e);
+            if (!imported.mayFail) {
+                throw failure;
+            }
+            imported.fail(failure.problem());
+            log.warn(failure.problem());
+            return imported.withoutContexts();
         }
     }
 }

@@ -1,8 +1,8 @@
 package dev.cairn.spring;
 
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.StringUtils;
@@ -10,35 +10,46 @@ import org.springframework.util.StringUtils;
 /** The properties of {@code spring.config.import=etcd:}, with the names and defaults of Spring Cloud Consul. Immutable. */
 record ConfigProperties(
         @DefaultValue("true") boolean enabled,
+        @DefaultValue("true") boolean failFast,
         @DefaultValue("config") List<String> prefixes,
+        @Nullable String prefix,
         @DefaultValue("application") String defaultContext,
         @Nullable String name,
         @DefaultValue(",") String profileSeparator,
         @DefaultValue("KEY_VALUE") Format format,
         @DefaultValue("data") String dataKey,
         @DefaultValue Refresh watch) {
-    static final String PREFIX = "spring.cloud.etcd.config";
+    static final String PREFIX = CloudProperties.PREFIX + ".config";
 
-    /** What the key {@code dataKey} of a context holds. Any other key is a single property. */
+    /** What the key {@code dataKey} of a context holds. With {@code FILES}, each context is one key, named as a file. */
     enum Format {
         KEY_VALUE,
         PROPERTIES,
-        YAML
+        YAML,
+        FILES
     }
 
     record Refresh(@DefaultValue("true") boolean enabled) {}
 
-    /** The prefixes of the contexts, such as {@code config/shop,dev/}. A later one overrides the earlier ones. */
-    List<String> contexts(@Nullable String application, List<String> profiles) {
-        List<String> contexts = new ArrayList<>();
-        for (String prefix : prefixes) {
-            Stream.concat(Stream.of(defaultContext), Stream.ofNullable(name == null ? application : name))
-                    .forEach(owner -> {
-                        String context = StringUtils.trimTrailingCharacter(prefix, '/') + "/" + owner;
-                        contexts.add(context + "/");
-                        profiles.forEach(profile -> contexts.add(context + profileSeparator + profile + "/"));
-                    });
+    /**
+     * A later context overrides the earlier ones, except that Spring puts those of profiles above all others.
+     *
+     * @param application the value of {@code spring.application.name}
+     */
+    List<ConfigContext> contexts(String application, List<String> profiles) {
+        List<String> endings = format == Format.FILES ? List.of(".yml", ".yaml", ".properties") : List.of("/");
+        SequencedSet<ConfigContext> contexts = new LinkedHashSet<>();
+        for (String folder : prefix == null ? prefixes : List.of(prefix)) {
+            for (String owner : List.of(defaultContext, StringUtils.hasText(name) ? name : application)) {
+                String stem = folder.isBlank() ? owner : StringUtils.trimTrailingCharacter(folder, '/') + "/" + owner;
+                endings.forEach(ending -> contexts.addLast(new ConfigContext(stem + ending, false)));
+                for (String ending : endings) {
+                    for (String profile : profiles) {
+                        contexts.addLast(new ConfigContext(stem + profileSeparator + profile + ending, true));
+                    }
+                }
+            }
         }
-        return contexts.stream().distinct().toList();
+        return List.copyOf(contexts);
     }
 }

@@ -2,125 +2,147 @@ package dev.cairn.spring;
 
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException;
-import dev.cairn.client.KeyValue;
-import dev.cairn.client.Page;
 import dev.cairn.client.Query;
-import dev.cairn.client.Watch;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.context.SmartLifecycle;
-import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.boot.context.config.ConfigData;
 
 /**
- * Refreshes the application when the keys of a context differ from those that it has imported. The observed keys are only
- * the trigger: a refresh reads all contexts anew, so the keys of one transaction arrive together. Thread-safe.
+ * Gives the application a reading of its configuration as a whole, or not at all. Thread-safe; one refresh runs at a
+ * time.
+ *
+ * <p>Spring changes one bean after the other, and stops at the first that fails. {@link TypeCheck} finds the usual cause
+ * before any has changed. After every failure, a second refresh brings the last good values back.
  */
-final class ConfigRefresher implements SmartLifecycle, AutoCloseable {
+final class ConfigRefresher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigRefresher.class);
 
-    private final EtcdClient client;
-    private final ConfigurableEnvironment environment;
-    private final Runnable refresh;
-    private final ScheduledExecutorService thread = Background.thread("etcd-config");
-    private final Map<String, Watch<Page>> watches = new ConcurrentHashMap<>();
+    final ConfigImport imported;
+    final EtcdClient client;
+    private final boolean ownsClient;
+    private final TypeCheck types;
 
-    /** The latest keys of each context that have not been compared with the environment yet. */
-    private final Map<String, List<KeyValue>> unchecked = new ConcurrentHashMap<>();
+    /** The last reading that the application has refused, and why. Guarded by this. */
+    private @Nullable Refusal refusal;
 
-    private final AtomicBoolean scheduled = new AtomicBoolean();
-    private volatile boolean running;
+    private record Refusal(ConfigReading reading, SetupException why) {}
 
-    ConfigRefresher(EtcdClient client, ConfigurableEnvironment environment, Runnable refresh) {
+    ConfigRefresher(ConfigImport imported, EtcdClient client, boolean ownsClient, TypeCheck types) {
+        this.ownsClient = ownsClient;
+        this.imported = imported;
         this.client = client;
-        this.environment = environment;
-        this.refresh = refresh;
+        this.types = types;
     }
 
-    @Override
-    public synchronized void start() {
-        running = true;
-        ImportedKeys.of(environment)
-                .filter(keys -> keys.settings.watch().enabled())
-                .ifPresent(keys -> keys.contexts.forEach(this::observe));
-    }
-
-    private synchronized void observe(String context) {
-        if (!running) {
-            return;
+    /**
+     * Reads the keys, and refreshes the application even if they are the same, because its files may have changed.
+     *
+     * @param spring runs Spring's refresh, and returns the names of the changed properties
+     */
+    synchronized Set<String> refresh(Supplier<Set<String>> spring) {
+        if (ConfigLoader.REFRESHED.isBound()) {
+            return spring.get();
         }
-        Watch<Page> watch = client.observe(Query.prefix(context)).forEach(page -> {
-            unchecked.put(context, page.keyValues());
-            schedule(0);
-        });
-        watches.put(context, watch);
-        var unused = watch.ended().exceptionally(failure -> {
-            var ignored = thread.schedule(() -> observe(context), Background.RETRY_SECONDS, TimeUnit.SECONDS);
-            return null;
-        });
-    }
-
-    private void schedule(long seconds) {
-        if (scheduled.compareAndSet(false, true)) {
-            var unused = thread.schedule(this::check, seconds, TimeUnit.SECONDS);
-        }
-    }
-
-    private void check() {
-        scheduled.set(false);
-        Map<String, List<KeyValue>> observed = Map.copyOf(unchecked);
-        for (var each : observed.entrySet()) {
-            ContextSource before = sourceOf(each.getKey());
-            if (running && (before == null || !before.keys.equals(each.getValue()))) {
-                if (!refresh(each.getKey(), before)) {
-                    schedule(Background.RETRY_SECONDS);
-                    return;
-                }
-                break;
-            }
-        }
-        observed.forEach(unchecked::remove);
-    }
-
-    /** Returns false if the keys could not be read. What was read and is wrong would be so again. */
-    private boolean refresh(String context, @Nullable ContextSource before) {
         try {
-            refresh.run();
-            ContextSource after = sourceOf(context);
-            return after != null && (before == null || after.readNanos != before.readNanos);
-        } catch (SetupException e) {
-            LOG.error("The last good configuration stays. {}", e.getMessage());
-            return !(e.getCause() instanceof EtcdException);
-        } catch (RuntimeException e) {
-            LOG.error("The application has failed to take the new configuration.", e);
-            return true;
+            return take(read(UnaryOperator.identity()), spring);
+        } catch (EtcdException e) {
+            SetupException failure = report(imported.unreadable(e));
+            if (!imported.mayFail) {
+                throw failure;
+            }
+            return run(imported.dataOf(imported.state().inUse()), spring);
         }
     }
 
-    private @Nullable ContextSource sourceOf(String context) {
-        return (ContextSource) environment.getPropertySources().get(ContextSource.nameOf(context));
+    /**
+     * Refreshes the application if the keys have changed, and reports any failure.
+     *
+     * @param comparesValues false to compare only the revisions of the keys, which is cheaper
+     */
+    synchronized void follow(boolean comparesValues, Supplier<Set<String>> spring) {
+        ConfigReading inUse = imported.state().inUse();
+        ConfigReading last = refusal == null ? inUse : refusal.reading();
+        try {
+            ConfigReading now = read(comparesValues ? UnaryOperator.identity() : Query::keysOnly);
+            if (!comparesValues) {
+                now = now.versions().equals(last.versions())
+                        ? new ConfigReading(now.revision(), last.keys())
+                        : read(UnaryOperator.identity());
+            }
+            if (now.keys().equals(inUse.keys())) {
+                confirm(now);
+            } else if (refusal != null && now.keys().equals(last.keys())) {
+                report(refusal.why());
+            } else {
+                take(now, spring);
+            }
+        } catch (EtcdException e) {
+            report(imported.unreadable(e));
+        } catch (SetupException _) {
+            // It has been reported, and a later change of the keys ends it.
+        }
     }
 
-    @Override
-    public synchronized void stop() {
-        running = false;
-        watches.values().forEach(Watch::close);
-        watches.clear();
+    private ConfigReading read(UnaryOperator<Query> form) {
+        return ConfigReading.read(client, imported.contexts, form);
     }
 
-    @Override
-    public boolean isRunning() {
-        return running;
+    private Set<String> take(ConfigReading reading, Supplier<Set<String>> spring) {
+        try {
+            Set<String> changed = runOrUndo(imported.dataOf(reading), spring);
+            confirm(reading);
+            return changed;
+        } catch (SetupException e) {
+            refusal = new Refusal(reading, e);
+            throw report(e);
+        }
+    }
+
+    private Set<String> runOrUndo(ConfigData data, Supplier<Set<String>> spring) {
+        try {
+            Set<String> changed = run(data, spring);
+            types.checkScopedBeans();
+            return changed;
+        } catch (RuntimeException e) {
+            try {
+                run(imported.dataOf(imported.state().inUse()), spring);
+            } catch (RuntimeException again) {
+                LOG.error("Some beans may lack their last good values too.", TypeCheck.withoutValues(again));
+            }
+            throw TypeCheck.withoutValues(e);
+        }
+    }
+
+    private static Set<String> run(ConfigData data, Supplier<Set<String>> spring) {
+        return ScopedValue.where(ConfigLoader.REFRESHED, data).call(spring::get);
+    }
+
+    private void confirm(ConfigReading reading) {
+        if (imported.state().error() != null) {
+            LOG.info("The configuration is current again, at revision {}.", reading.revision());
+        }
+        refusal = null;
+        imported.confirm(reading);
+    }
+
+    private SetupException report(SetupException failure) {
+        if (imported.fail(failure.problem())) {
+            boolean isOfApplication = failure.getCause() != null && !(failure.getCause() instanceof EtcdException);
+            LOG.error(
+                    "The last good configuration stays. " + failure.problem(),
+                    isOfApplication ? failure.getCause() : null);
+        }
+        return failure;
     }
 
     @Override
     public void close() {
-        thread.shutdownNow();
+        if (ownsClient) {
+            client.close();
+        }
     }
 }

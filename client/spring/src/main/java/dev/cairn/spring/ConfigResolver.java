@@ -1,7 +1,7 @@
 package dev.cairn.spring;
 
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.config.ConfigDataLocation;
 import org.springframework.boot.context.config.ConfigDataLocationResolver;
@@ -9,10 +9,7 @@ import org.springframework.boot.context.config.ConfigDataLocationResolverContext
 import org.springframework.boot.context.config.ConfigDataResource;
 import org.springframework.boot.context.config.Profiles;
 import org.springframework.boot.context.properties.bind.BindHandler;
-import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
-import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 
 /** Resolves the import {@code etcd:}, which may be followed by endpoints, once the profiles are known. Stateless. */
 final class ConfigResolver implements ConfigDataLocationResolver<ConfigResolver.Resource> {
@@ -20,14 +17,10 @@ final class ConfigResolver implements ConfigDataLocationResolver<ConfigResolver.
 
     /** An application has one import, so all resources are equal. */
     static final class Resource extends ConfigDataResource {
-        final ImportedKeys keys;
-        final Binder binder;
-        final boolean mayFail;
+        final ConfigImport imported;
 
-        Resource(ImportedKeys keys, Binder binder, boolean mayFail) {
-            this.keys = keys;
-            this.binder = binder;
-            this.mayFail = mayFail;
+        Resource(ConfigImport imported) {
+            this.imported = imported;
         }
 
         @Override
@@ -42,7 +35,7 @@ final class ConfigResolver implements ConfigDataLocationResolver<ConfigResolver.
 
         @Override
         public String toString() {
-            return SCHEME + keys.contexts;
+            return SCHEME + imported.contexts;
         }
     }
 
@@ -60,27 +53,22 @@ final class ConfigResolver implements ConfigDataLocationResolver<ConfigResolver.
     public List<Resource> resolveProfileSpecific(
             ConfigDataLocationResolverContext context, ConfigDataLocation location, Profiles profiles) {
         Binder binder = context.getBinder();
-        ConfigProperties settings = binder.bindOrCreate(
-                ConfigProperties.PREFIX,
-                Bindable.of(ConfigProperties.class),
-                new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
-        CairnProperties connection = CairnProperties.of(binder);
-        String named = location.getNonPrefixedValue(SCHEME);
-        if (named.replaceFirst("^https?://", "").contains("/")) {
+        String endpoints = location.getNonPrefixedValue(SCHEME);
+        if (endpoints.replaceFirst("^https?://", "").contains("/")) {
             throw new SetupException(
-                    "The import " + location + " is neither etcd: nor etcd:HOST:PORT.",
-                    "Choose the keys with " + ConfigProperties.PREFIX + ".prefixes.");
+                    "The import is neither etcd: nor etcd:HOST:PORT.",
+                    "Choose the keys with " + ConfigProperties.PREFIX + ".prefixes, .name and .default-context.");
         }
-        Map<String, Object> endpoints = Map.of();
-        if (!named.isEmpty() && connection.endpoints().isEmpty()) {
-            endpoints = Map.of("cairn.endpoints", named);
-            connection = connection.withEndpoints(List.of(named));
-        }
-        List<String> contexts = settings.enabled()
-                ? settings.contexts(
-                        binder.bind("spring.application.name", String.class).orElse(null), profiles.getAccepted())
-                : List.of();
-        return List.of(new Resource(
-                new ImportedKeys(endpoints, connection, settings, contexts), binder, location.isOptional()));
+        ConfigImport imported =
+                new ConfigImport(binder, decryption(context), endpoints, location.isOptional(), profiles.getAccepted());
+        return List.of(new Resource(imported));
+    }
+
+    /** Spring Cloud's handler for values with {@code {cipher}}. Spring Boot 3 has that context in another package. */
+    private static BindHandler decryption(ConfigDataLocationResolverContext context) {
+        BindHandler handler = BootVersion.current().isOlder()
+                ? null
+                : context.getBootstrapContext().getOrElse(BindHandler.class, null);
+        return Objects.requireNonNullElse(handler, BindHandler.DEFAULT);
     }
 }

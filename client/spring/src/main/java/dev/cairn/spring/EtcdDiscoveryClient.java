@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,7 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
     private static final Duration REGISTRATION_TIME = Duration.ofSeconds(10);
 
     private final EtcdClient client;
+    private final DiscoveryProperties properties;
     private final String prefix;
     private final ApplicationEventPublisher events;
     private final Consumer<Boolean> quorumListener = this::contactChanged;
@@ -41,15 +43,16 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
 
     // Guarded by this.
     private Map<KeyValue, Optional<Instance>> parsed = Map.of();
-    private Map<String, List<ServiceInstance>> services = Map.of();
-    private Map<String, List<ServiceInstance>> beforeOutage = Map.of();
+    private Map<String, List<Instance>> services = Map.of();
+    private Map<String, List<Instance>> beforeOutage = Map.of();
     private boolean inContact = true;
     private long contactNanos = System.nanoTime();
 
-    EtcdDiscoveryClient(EtcdClient client, String prefix, ApplicationEventPublisher events) {
+    EtcdDiscoveryClient(EtcdClient client, DiscoveryProperties properties, ApplicationEventPublisher events) {
         this.events = events;
         this.client = client;
-        this.prefix = prefix;
+        this.properties = properties;
+        this.prefix = properties.prefix();
         client.addQuorumListener(quorumListener);
     }
 
@@ -61,9 +64,28 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
     @Override
     public List<ServiceInstance> getInstances(String service) {
         load();
-        synchronized (this) {
-            return services.getOrDefault(service, lastKnown().getOrDefault(service, List.of()));
-        }
+        List<String> tags = properties.queryTags(service);
+        return instancesOf(service).stream()
+                .filter(instance -> instance.tags().containsAll(tags))
+                .<ServiceInstance>map(Function.identity())
+                .toList();
+    }
+
+    /** Callers that come from Consul ask for {@code my-shop}, in any case, if the application is {@code my_shop}. */
+    private synchronized List<Instance> instancesOf(String service) {
+        List<Instance> exact = services.getOrDefault(service, lastKnown().get(service));
+        return exact != null
+                ? exact
+                : Stream.concat(services.entrySet().stream(), lastKnown().entrySet().stream())
+                        .filter(each -> Instance.normalize(each.getKey()).equalsIgnoreCase(service))
+                        .map(Map.Entry::getValue)
+                        .findFirst()
+                        .orElse(List.of());
+    }
+
+    @Override
+    public int getOrder() {
+        return properties.order();
     }
 
     @Override
@@ -115,9 +137,7 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
         Map<KeyValue, Optional<Instance>> now = new LinkedHashMap<>();
         view.keyValues().values().forEach(key -> now.put(key, parsed.containsKey(key) ? parsed.get(key) : parse(key)));
         parsed = now;
-        services = now.values().stream()
-                .flatMap(Optional::stream)
-                .collect(Collectors.groupingBy(Instance::service, Collectors.<ServiceInstance>toUnmodifiableList()));
+        services = now.values().stream().flatMap(Optional::stream).collect(Collectors.groupingBy(Instance::service));
         return !before.equals(services.keySet());
     }
 
@@ -134,7 +154,7 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
 
     private synchronized void contactChanged(boolean contact) {
         if (!contact) {
-            Map<String, List<ServiceInstance>> known = new HashMap<>(lastKnown());
+            Map<String, List<Instance>> known = new HashMap<>(lastKnown());
             known.putAll(services);
             beforeOutage = known;
         }
@@ -142,7 +162,7 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
         contactNanos = System.nanoTime();
     }
 
-    private synchronized Map<String, List<ServiceInstance>> lastKnown() {
+    private synchronized Map<String, List<Instance>> lastKnown() {
         return inContact && System.nanoTime() - contactNanos > REGISTRATION_TIME.toNanos() ? Map.of() : beforeOutage;
     }
 

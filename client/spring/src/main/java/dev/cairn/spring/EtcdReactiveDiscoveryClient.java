@@ -24,6 +24,11 @@ record EtcdReactiveDiscoveryClient(EtcdDiscoveryClient instances) implements Rea
         return read(instances::getServices);
     }
 
+    @Override
+    public int getOrder() {
+        return instances.getOrder();
+    }
+
     private <T> Flux<T> read(Supplier<List<T>> call) {
         return Flux.defer(() -> Flux.defer(() -> Flux.fromIterable(call.get()))
                 .subscribeOn(instances.isLoaded() ? Schedulers.immediate() : Schedulers.boundedElastic()));

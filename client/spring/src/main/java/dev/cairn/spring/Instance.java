@@ -3,6 +3,7 @@ package dev.cairn.spring;
 import java.net.URI;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -16,9 +17,12 @@ import org.springframework.cloud.client.serviceregistry.Registration;
 
 /**
  * An instance of a service, in the format of Go's {@code naming/endpoints}: the key {@code PREFIX/SERVICE/ID}, and the
- * value {@code {"Op":0,"Addr":"HOST:PORT","Metadata":null}}. The metadata {@code secure} stands for HTTPS. Immutable.
+ * value {@code {"Op":0,"Addr":"HOST:PORT","Metadata":null}}. Immutable.
+ *
+ * <p>The metadata is in the further field {@code Labels}, where {@code secure} stands for HTTPS. Go's resolver before
+ * 3.5.27 and 3.6.8 panics at an object in {@code Metadata}. That field is still read, because Go programs write it.
  */
-record Instance(String service, String id, String host, int port, Map<String, String> metadata)
+record Instance(String service, String id, String host, int port, Map<String, String> metadata, List<String> tags)
         implements Registration {
     private static final String SECURE = "secure";
     private static final Pattern ADDRESS = Pattern.compile("\\[?(?<host>[^/\\s\\[\\]]+)]?:(?<port>\\d{1,5})");
@@ -39,7 +43,17 @@ record Instance(String service, String id, String host, int port, Map<String, St
             metadata.put(SECURE, "true");
         }
         String id = Objects.requireNonNullElse(given.getInstanceId(), addressOf(given.getHost(), given.getPort()));
-        return new Instance(given.getServiceId(), id, given.getHost(), given.getPort(), metadata);
+        List<String> tags = switch (given) {
+            case OwnRegistration own -> own.properties().tags();
+            case Instance found -> found.tags;
+            default -> List.of();
+        };
+        return new Instance(given.getServiceId(), id, given.getHost(), given.getPort(), metadata, tags);
+    }
+
+    /** The name under which Spring Cloud Consul would register this service. */
+    static String normalize(String service) {
+        return service.replaceAll("[^\\p{L}\\p{N}]+", "-");
     }
 
     /** The result is empty for a value in another format, which Go's resolver skips too. */
@@ -55,11 +69,14 @@ record Instance(String service, String id, String host, int port, Map<String, St
             return Optional.empty();
         }
         Map<String, String> metadata = new HashMap<>();
-        if (fields.get("Metadata") instanceof Map<?, ?> given) {
+        if (fields.getOrDefault("Labels", fields.get("Metadata")) instanceof Map<?, ?> given) {
             given.forEach((name, value) -> metadata.put(String.valueOf(name), String.valueOf(value)));
         }
-        return Optional.of(
-                new Instance(service, id, address.group("host"), Integer.parseInt(address.group("port")), metadata));
+        List<String> tags = fields.get("Tags") instanceof List<?> given
+                ? given.stream().map(String::valueOf).toList()
+                : List.of();
+        int port = Integer.parseInt(address.group("port"));
+        return Optional.of(new Instance(service, id, address.group("host"), port, metadata, tags));
     }
 
     String key(String prefix) {
@@ -70,7 +87,9 @@ record Instance(String service, String id, String host, int port, Map<String, St
         return JsonWriter.<Instance>of(members -> {
                     members.add("Op", 0);
                     members.add("Addr", addressOf(host, port));
-                    members.add("Metadata", Instance::metadata).as(values -> values.isEmpty() ? null : values);
+                    members.add("Metadata", (Object) null);
+                    members.add("Labels", Instance::metadata).whenNotEmpty();
+                    members.add("Tags", Instance::tags).whenNotEmpty();
                 })
                 .writeToString(this);
     }

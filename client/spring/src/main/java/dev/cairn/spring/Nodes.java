@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class Nodes {
     /** Guarded by the class. */
     private static final Map<Path, Started> STARTED = new HashMap<>();
+
+    /** Completes when Spring has set its logging up, before which it drops all lines. Guarded by the class. */
+    private static CompletableFuture<Void> logging = new CompletableFuture<>();
 
     private Nodes() {}
 
@@ -35,13 +39,17 @@ final class Nodes {
 
     /** Returns the client of the member, which starts now unless it runs. */
     static synchronized EtcdClient client(CairnProperties properties) {
-        return STARTED.computeIfAbsent(directoryOf(properties), directory -> new Started(properties))
+        return STARTED.computeIfAbsent(directoryOf(properties), _ -> {
+                    EtcdNode.holdLogsUntil(logging);
+                    return new Started(properties);
+                })
                 .node
                 .client();
     }
 
     /** Returns the member for a bean, which closes it. A second bean fails, because the directory is in use. */
     static synchronized EtcdNode adopt(CairnProperties properties, Supplier<Credentials> credentials) {
+        releaseLogs();
         Started started = STARTED.compute(
                 directoryOf(properties),
                 (directory, known) -> known == null || known.adopted ? new Started(properties) : known);
@@ -50,12 +58,18 @@ final class Nodes {
         return started.node;
     }
 
+    static synchronized void releaseLogs() {
+        logging.complete(null);
+        logging = new CompletableFuture<>();
+    }
+
     static synchronized void forget(EtcdNode node) {
         STARTED.values().removeIf(started -> started.node.equals(node));
     }
 
     /** Closes the members that an import has started for an application that has then failed. */
     static synchronized void closeUnadopted() {
+        releaseLogs();
         STARTED.values().stream().filter(started -> !started.adopted).forEach(started -> started.node.close());
         STARTED.values().removeIf(started -> !started.adopted);
     }

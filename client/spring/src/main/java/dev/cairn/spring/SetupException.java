@@ -21,6 +21,10 @@ final class SetupException extends IllegalStateException {
         this.action = action;
     }
 
+    String problem() {
+        return problem;
+    }
+
     FailureAnalysis analysis() {
         return new FailureAnalysis(problem, action, this);
     }

@@ -30,19 +30,28 @@ class CloudApplication {
     }
 
     static ConfigurableApplicationContext start(EmbeddedEtcd etcd, String... properties) {
+        return start(etcd, CloudApplication.class, properties);
+    }
+
+    /** @param beans a further configuration */
+    static ConfigurableApplicationContext start(EmbeddedEtcd etcd, Class<?> beans, String... properties) {
         String endpoints = etcd.clientUris().stream().map(URI::toString).collect(Collectors.joining(","));
-        return start(Stream.concat(Stream.of("cairn.endpoints=" + endpoints), Stream.of(properties))
-                .toArray(String[]::new));
+        return start(beans, Stream.concat(Stream.of("cairn.endpoints=" + endpoints), Stream.of(properties)));
     }
 
     static ConfigurableApplicationContext start(String... properties) {
-        return new SpringApplicationBuilder(CloudApplication.class)
+        return start(CloudApplication.class, Stream.of(properties));
+    }
+
+    private static ConfigurableApplicationContext start(Class<?> beans, Stream<String> properties) {
+        return new SpringApplicationBuilder(CloudApplication.class, beans)
                 .properties(
                         "spring.main.banner-mode=off",
                         "spring.application.name=shop",
+                        "spring.cloud.consul.enabled=false",
                         "spring.cloud.etcd.discovery.hostname=127.0.0.1",
                         "spring.cloud.etcd.discovery.shutdown-delay=0")
-                .run(Stream.of(properties).map(property -> "--" + property).toArray(String[]::new));
+                .run(properties.map(property -> "--" + property).toArray(String[]::new));
     }
 
     static String currency(ConfigurableApplicationContext application) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.cairn.client.EtcdClient;
+import dev.cairn.client.KeyRange;
 import dev.cairn.client.Op;
 import dev.cairn.client.Txn;
 import dev.cairn.embedded.EmbeddedEtcd;
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
@@ -41,8 +44,12 @@ class ConfigImportTest {
                         () -> assertThat(CloudApplication.currency(application)).isEqualTo(expected));
     }
 
+    private static Health health(ConfigurableApplicationContext application) {
+        return application.getBean(ConfigHealthIndicator.class).health();
+    }
+
     @Test
-    void shouldLetEachContextOverrideTheMoreGeneralOnes(EmbeddedEtcd etcd) {
+    void shouldLetEachContextOfAnImportOnTheCommandLineOverrideTheMoreGeneralOnes(EmbeddedEtcd etcd) {
         List<String> contexts = List.of("shop,dev", "shop", "application,dev", "application");
         contexts.forEach(context -> etcd.client().put("config/" + context + "/shop/currency", context));
         etcd.client().put("config/shop,prod/shop/currency", "of another profile");
@@ -84,11 +91,15 @@ class ConfigImportTest {
             await().until(() -> log.getAll().contains("The key config/shop/data is not valid YAML"));
             assertThat(application.getEnvironment().getProperty("shop.currency"))
                     .isEqualTo("€");
+            assertThat(health(application).getStatus()).isEqualTo(Status.DOWN);
+            assertThat(health(application).getDetails().get("error")).asString().contains("config/shop/data");
             assertThatThrownBy(() -> CloudApplication.start(etcd, IMPORT, yaml)).hasMessageContaining("not valid YAML");
             assertThat(log).doesNotContain("s3cret");
 
-            etcd.client().put("config/shop/data", "shop.currency: CHF");
+            long revision = etcd.client().put("config/shop/data", "shop.currency: CHF");
             awaitCurrency(application, "CHF");
+            await().until(() -> health(application).getStatus().equals(Status.UP));
+            assertThat(health(application).getDetails()).containsEntry("revision", revision);
         }
         etcd.client().put("config/shop/data", "\uFEFFshop.currency=€\r\nshop.limit=1");
         etcd.client().put("config/shop/shop/limit", "2");
@@ -109,6 +120,7 @@ class ConfigImportTest {
         try (var application =
                 CloudApplication.start(etcd, "spring.config.import=optional:etcd:", "cairn.timeout=1s")) {
             assertThat(CloudApplication.currency(application)).isEmpty();
+            assertThat(health(application).getStatus()).isEqualTo(Status.DOWN);
             etcd.member(0).restart();
             awaitCurrency(application, "EUR");
 
@@ -141,6 +153,37 @@ class ConfigImportTest {
         }
         try (var application = CloudApplication.start(properties)) {
             assertThat(CloudApplication.currency(application)).isEqualTo("EUR");
+        }
+    }
+
+    @Test
+    void shouldPutTheContextsOfProfilesAboveTheFilesOfProfiles(EmbeddedEtcd etcd) throws IOException {
+        Files.writeString(directory.resolve("application.properties"), IMPORT);
+        Files.writeString(directory.resolve("application-prod.properties"), "a=file\nb=file");
+        etcd.client().put("config/application,prod/a", "profile");
+        List.of("a", "b", "c").forEach(name -> etcd.client().put("config/shop/" + name, "own"));
+        try (var application = CloudApplication.start(
+                etcd, "spring.config.location=" + directory + "/", "spring.profiles.active=prod")) {
+            assertThat(application.getEnvironment().resolvePlaceholders("${a} ${b} ${c}"))
+                    .isEqualTo("profile file own");
+        }
+    }
+
+    @Test
+    void shouldLogTheStartOfAnEmbeddedMember(CapturedOutput log) {
+        CloudApplication.start(IMPORT, "cairn.node.data-directory=" + directory, "logging.level.dev.cairn=INFO")
+                .close();
+        assertThat(log).contains("starting local member");
+    }
+
+    @Test
+    void shouldDoNothingIfItIsDisabled(EmbeddedEtcd etcd) {
+        etcd.client().put("config/shop/shop/currency", "EUR");
+        try (var application = CloudApplication.start(
+                etcd, IMPORT, "spring.cloud.etcd.enabled=false", "spring.cloud.etcd.discovery.port=8080")) {
+            assertThat(CloudApplication.currency(application)).isEmpty();
+            assertThat(application.getBeanNamesForType(EtcdClient.class)).isEmpty();
+            assertThat(etcd.client().count(KeyRange.prefix("services/"))).isZero();
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.client.KeyValue;
 import dev.cairn.client.Op;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.cloud.client.ServiceInstance;
@@ -64,6 +66,33 @@ class DiscoveryTest {
                 shop.stop();
                 await().until(() -> uris(caller, "shop").isEmpty());
             }
+        }
+    }
+
+    @Test
+    void shouldKeepMetadataAndTagsOutOfTheFieldThatCrashesGo(EmbeddedEtcd etcd) {
+        etcd.client().put("services/my_shop/untagged", "{\"Addr\":\"127.0.0.2:1\"}");
+        etcd.client().put("services/stock/earlier", "{\"Addr\":\"127.0.0.2:1\",\"Metadata\":{\"secure\":\"true\"}}");
+        try (var application = CloudApplication.start(
+                etcd,
+                Stream.of(
+                                "port=8443",
+                                "scheme=https",
+                                "service-name=my_shop",
+                                "instance-zone=a",
+                                "tags=v1,eu",
+                                "server-list-query-tags.my-shop=eu, v1",
+                                "prefer-ip-address=true",
+                                "ip-address=127.0.0.3")
+                        .map(property -> DiscoveryProperties.PREFIX + "." + property)
+                        .toArray(String[]::new))) {
+            assertThat(etcd.client().get("services/my_shop/127.0.0.3:8443").map(KeyValue::value))
+                    .contains("""
+                            {"Op":0,"Addr":"127.0.0.3:8443","Metadata":null,\
+                            "Labels":{"secure":"true","zone":"a"},"Tags":["v1","eu"]}""");
+            assertThat(uris(application, "my_shop")).hasSize(2);
+            assertThat(uris(application, "my-shop")).containsExactly("https://127.0.0.3:8443");
+            assertThat(uris(application, "stock")).containsExactly("https://127.0.0.2:1");
         }
     }
 

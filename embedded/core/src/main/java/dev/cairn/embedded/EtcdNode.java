@@ -5,6 +5,7 @@ import dev.cairn.client.EtcdClient;
 import dev.cairn.clientcore.BlockingClient;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.gotext.GoDuration;
+import dev.cairn.logging.Loggers;
 import dev.cairn.member.membership.Member;
 import java.io.IOException;
 import java.net.URI;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -51,6 +53,14 @@ public final class EtcdNode implements AutoCloseable {
     /** Returns a builder. Only the data directory is required. */
     public static Builder builder() {
         return new Builder();
+    }
+
+    /**
+     * Holds back what all members in this JVM log from now on, until the future completes, and for at most five minutes.
+     * This is for a member that starts before the application has set its logging up. Up to 4,096 lines are kept.
+     */
+    public static void holdLogsUntil(Future<?> ready) {
+        Loggers.holdUntil(ready);
     }
 
     /** The name in etcd's list of members. */

@@ -1,7 +1,11 @@
 package dev.cairn.logging;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.config.AuditSettings;
 import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.Logger;
 
@@ -9,6 +13,8 @@ import org.slf4j.Logger;
 public final class Loggers {
     /** How long the closing of a node or a cluster waits for the appenders. */
     public static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
+
+    private static final Duration HOLD_LIMIT = Duration.ofMinutes(5);
 
     private static final LogQueue QUEUE = new LogQueue(count -> getILoggerFactory()
             .getLogger(Loggers.class.getName())
@@ -36,6 +42,17 @@ public final class Loggers {
         Logger logger = getILoggerFactory().getLogger(name.equals("raft") ? "dev.cairn.raft" : name);
         // The audit has a thread and a queue of its own, and must know that a record is written.
         return name.equals(AuditSettings.LOGGER) ? logger : new QueuedLogger(logger, QUEUE);
+    }
+
+    /** Lets the queue's thread wait, as it would for a slow appender. */
+    public static void holdUntil(Future<?> ready) {
+        QUEUE.add(() -> {
+            try {
+                Uninterruptibles.getUninterruptibly(ready, HOLD_LIMIT);
+            } catch (ExecutionException | TimeoutException _) {
+                // The lines are written in any case.
+            }
+        });
     }
 
     /** Waits this long for the appenders to take all lines. Call it where the application may exit next. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException;
 import dev.cairn.client.KeptKey;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -66,15 +68,64 @@ class AtomicUpdateTest {
     }
 
     @Test
-    void shouldLetAllOfManyCallersCountOnce() {
-        EtcdClient patient = client.withTimeout(Duration.ofSeconds(90));
-        List<CompletableFuture<KeyValue>> callers = Stream.generate(() -> CompletableFuture.supplyAsync(
-                        () -> patient.update("/n", AtomicUpdateTest::increment), task -> new Thread(task).start()))
-                .limit(50)
-                .toList();
+    void shouldLetAThousandCallersTakeTurns() {
+        AtomicInteger attempts = new AtomicInteger();
+        assertThat(countFrom(client, 1000, attempts))
+                .map(caller -> caller.join().value())
+                .doesNotHaveDuplicates();
 
-        assertThat(callers).map(caller -> caller.join().value()).doesNotHaveDuplicates();
-        assertThat(client.get("/n").orElseThrow().value()).isEqualTo("50");
+        assertThat(client.get("/n").orElseThrow().value()).isEqualTo("1000");
+        assertThat(attempts).hasValue(1000);
+    }
+
+    @Test
+    void shouldLetTheCallersOfSeveralClientsCountOnce() {
+        try (EtcdClient other = EtcdClient.connect(etcd.clientUri().toString())) {
+            List<CompletableFuture<KeyValue>> callers = Stream.of(client, other, etcd.client())
+                    .flatMap(each -> countFrom(each, 50, new AtomicInteger()).stream())
+                    .toList();
+            assertThat(callers).map(caller -> caller.join().value()).doesNotHaveDuplicates();
+        }
+        assertThat(client.get("/n").orElseThrow().value()).isEqualTo("150");
+    }
+
+    private static List<CompletableFuture<KeyValue>> countFrom(EtcdClient client, int callers, AtomicInteger attempts) {
+        EtcdClient patient = client.withTimeout(Duration.ofSeconds(90));
+        Supplier<KeyValue> count = () -> patient.update("/n", old -> {
+            attempts.incrementAndGet();
+            return increment(old);
+        });
+        return Stream.generate(() -> CompletableFuture.supplyAsync(count, Thread::startVirtualThread))
+                .limit(callers)
+                .toList();
+    }
+
+    @Test
+    void shouldGiveUpBehindASlowCallerWithAKnownOutcome() {
+        client.update("/n", old -> {
+            EtcdClient impatient = client.withTimeout(Duration.ofMillis(500));
+            assertThatThrownBy(CompletableFuture.supplyAsync(() -> impatient.update("/n", _ -> "late"))::join)
+                    .cause()
+                    .hasFieldOrPropertyWithValue("reason", EtcdException.Reason.UNAVAILABLE);
+            return increment(old);
+        });
+        assertThat(client.get("/n").orElseThrow().value()).isEqualTo("1");
+    }
+
+    @Test
+    void shouldDeleteTheKeyOrLeaveItUnchanged() {
+        assertThat(client.compute("/n", old -> old)).isEmpty();
+        Optional<KeyValue> created = client.compute("/n", _ -> Optional.of("1"));
+        assertThat(client.compute("/n", _ -> Optional.of("1")))
+                .isEqualTo(created)
+                .isEqualTo(client.get("/n"));
+
+        etcd.loseNextResponse("Txn");
+        AtomicInteger calls = new AtomicInteger();
+        assertThat(client.compute("/n", old -> old.filter(_ -> calls.incrementAndGet() < 0)))
+                .isEmpty();
+        assertThat(calls).hasValue(1);
+        assertThat(client.get("/n")).isEmpty();
     }
 
     @Test
@@ -91,11 +142,10 @@ class AtomicUpdateTest {
     }
 
     @Test
-    void shouldSendNothingOnceItsTimeIsUp() {
+    void shouldSendNothingTooLateToLearnItsOutcome() {
         client.put("/n", "1");
-        long end = System.nanoTime() + Duration.ofSeconds(3).toNanos();
         assertThatThrownBy(() -> client.withTimeout(Duration.ofSeconds(2)).update("/n", old -> {
-                    await().until(() -> System.nanoTime() > end);
+                    Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(1600));
                     return increment(old);
                 }))
                 .hasFieldOrPropertyWithValue("reason", EtcdException.Reason.UNAVAILABLE)

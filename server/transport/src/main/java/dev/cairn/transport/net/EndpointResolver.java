@@ -2,6 +2,7 @@ package dev.cairn.transport.net;
 
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
+import dev.cairn.crypto.tls.FrameLogs;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.dns.UnknownNameException;
@@ -98,6 +99,7 @@ public final class EndpointResolver extends NameResolverProvider {
     /** Returns the builder of the channel to these endpoints. */
     @SuppressWarnings("deprecation") // The replacement registers the resolver for the whole JVM.
     public NettyChannelBuilder channel() {
+        FrameLogs.silence();
         return NettyChannelBuilder.forTarget(SCHEME + ":///members").nameResolverFactory(this);
     }
 

@@ -1,6 +1,7 @@
 package dev.cairn.transport.net;
 
 import dev.cairn.config.EtcdUrl;
+import dev.cairn.crypto.tls.FrameLogs;
 import dev.cairn.http2.GrpcSettings;
 import io.grpc.HandlerRegistry;
 import io.grpc.Server;
@@ -35,6 +36,7 @@ final class GrpcJavaListener implements GrpcListener {
         SocketAddress address = ListenAddress.resolve(url, loops);
         SettingsLimit settingsLimit = new SettingsLimit(settings.settingsLimit());
         GrpcNegotiator negotiator = new GrpcNegotiator(beginning, settingsLimit, settings.messageBytesMax());
+        FrameLogs.silence();
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
                         address, InternalNettyServerCredentials.create(negotiator))
                 .bossEventLoopGroup(loops.group())
