@@ -48,8 +48,8 @@ public interface EtcdClient extends AutoCloseable {
      * Reads the keys of the query at one revision: all of them, or one page if it has a limit.
      *
      * <p>If all keys do not fit into a quarter of the memory budget or into the timeout, the result is {@linkplain
-     * Page#isPartial partial}: {@link Page#keyValues} and {@link Page#toMap} then throw. Use {@link #scan} for ranges of any
-     * size.
+     * Page#isPartial partial}: {@link Page#keyValues} and {@link Page#toMap} then throw. Use {@link #scan} for ranges
+     * of any size.
      */
     Page get(Query query);
 
@@ -106,17 +106,17 @@ public interface EtcdClient extends AutoCloseable {
 
     /**
      * Replaces the value of a key by a function of it, atomically and exactly once, and returns the version that was
-     * written. The key keeps its lease. If somebody else writes the key in between, the call pauses and begins again, so
-     * the function may run several times. It runs on this thread, and gets nothing if the key does not exist. What it
-     * throws ends the call.
+     * written. The key keeps its lease. If somebody else writes the key in between, the call pauses and begins again,
+     * so the function may run several times. It runs on this thread, and gets nothing if the key does not exist. What
+     * it throws ends the call.
      *
      * <p>The callers of one client take turns for a key, so a function should not block.
      *
-     * <p>To find out what became of a write whose response is lost, the call keeps a receipt while it runs. The user must
-     * be allowed to read and write the keys under {@code "/cairn/receipts/" + key + "/"}.
+     * <p>To find out what became of a write whose response is lost, the call keeps a receipt while it runs. The user
+     * must be allowed to read and write the keys under {@code "/cairn/receipts/" + key + "/"}.
      *
-     * @throws EtcdException {@code OUTCOME_UNKNOWN} only if a response was lost and the call could not finish. After any
-     *     other reason, nothing was written
+     * @throws EtcdException {@code OUTCOME_UNKNOWN} only if a response was lost and the call could not finish. After
+     *     any other reason, nothing was written
      */
     KeyValue updateBytes(String key, Function<Optional<byte[]>, byte[]> change);
 
@@ -192,7 +192,8 @@ public interface EtcdClient extends AutoCloseable {
     /**
      * Writes a key that lasts as long as this client, such as the registration of a service. The key has a lease with
      * the {@linkplain #withSessionTtl session's TTL}. It is written again when the lease was lost, as after an outage,
-     * and when somebody deletes it. If somebody edits it, it keeps that value and gets its lease back. Returns after the first write.
+     * and when somebody deletes it. If somebody edits it, it keeps that value and gets its lease back. Returns after
+     * the first write.
      */
     KeptKey keep(String key, String value);
 

@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * One call of {@link EtcdClient#updateBytes} or {@link EtcdClient#computeBytes}. Confined to the caller's thread.
  *
  * <p>After a lost response, the key does not tell whether the write was made: another caller may have written the same
- * value. So each attempt also writes a receipt with its number, on the condition that there is none. At most one attempt
- * succeeds, however late it arrives, and each later one learns which. The receipt has a lease of its own. Once that has
- * ended, every attempt is refused.
+ * value. So each attempt also writes a receipt with its number, on the condition that there is none. At most one
+ * attempt succeeds, however late it arrives, and each later one learns which. The receipt has a lease of its own. Once
+ * that has ended, every attempt is refused.
  *
- * <p>A turn in the {@link UpdateQueues} takes one round trip: the lease is granted while the caller waits, and the value
- * comes from the turn before.
+ * <p>A turn in the {@link UpdateQueues} takes one round trip: the lease is granted while the caller waits, and the
+ * value comes from the turn before.
  */
 final class AtomicUpdate {
     private static final String RECEIPTS = "/cairn/receipts/";

@@ -21,8 +21,8 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Registers the application while it accepts traffic and is healthy. This has the last phase, so it stops before the web
- * server refuses requests. Spring Cloud's own base class deregisters only after that. Thread-safe.
+ * Registers the application while it accepts traffic and is healthy. This has the last phase, so it stops before the
+ * web server refuses requests. Spring Cloud's own base class deregisters only after that. Thread-safe.
  */
 final class AutoRegistration
         implements AutoServiceRegistration,

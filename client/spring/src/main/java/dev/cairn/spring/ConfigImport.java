@@ -26,13 +26,15 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * What an application imports, and how current its copy is. It travels in the environment, also after an optional import
- * has failed. Thread-safe; the loader, and later the {@link ConfigRefresher}, is the only writer.
+ * What an application imports, and how current its copy is. It travels in the environment, also after an optional
+ * import has failed. Thread-safe; the loader, and later the {@link ConfigRefresher}, is the only writer.
  */
 final class ConfigImport {
     private static final String SOURCE = "etcd:";
 
-    /** No property has this name. Unlike the class of a source, a value shows through the wrappers of other libraries. */
+    /**
+     * No property has this name. Unlike the class of a source, a value shows through the wrappers of other libraries.
+     */
     private static final String SELF = "(import)";
 
     final CairnProperties connection;

@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.StringUtils;
 
-/** The properties of {@code spring.config.import=etcd:}, with the names and defaults of Spring Cloud Consul. Immutable. */
+/**
+ * The properties of {@code spring.config.import=etcd:}, with the names and defaults of Spring Cloud Consul. Immutable.
+ */
 record ConfigProperties(
         @DefaultValue("true") boolean enabled,
         @DefaultValue("true") boolean failFast,
@@ -21,7 +23,9 @@ record ConfigProperties(
         @DefaultValue Refresh watch) {
     static final String PREFIX = CloudProperties.PREFIX + ".config";
 
-    /** What the key {@code dataKey} of a context holds. With {@code FILES}, each context is one key, named as a file. */
+    /**
+     * What the key {@code dataKey} of a context holds. With {@code FILES}, each context is one key, named as a file.
+     */
     enum Format {
         KEY_VALUE,
         PROPERTIES,

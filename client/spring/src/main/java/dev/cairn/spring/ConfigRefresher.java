@@ -15,8 +15,8 @@ import org.springframework.boot.context.config.ConfigData;
  * Gives the application a reading of its configuration as a whole, or not at all. Thread-safe; one refresh runs at a
  * time.
  *
- * <p>Spring changes one bean after the other, and stops at the first that fails. {@link TypeCheck} finds the usual cause
- * before any has changed. After every failure, a second refresh brings the last good values back.
+ * <p>Spring changes one bean after the other, and stops at the first that fails. {@link TypeCheck} finds the usual
+ * cause before any has changed. After every failure, a second refresh brings the last good values back.
  */
 final class ConfigRefresher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigRefresher.class);

@@ -10,7 +10,9 @@ import org.springframework.cloud.client.serviceregistry.Registration;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
-/** This application as an instance. It is looked up at each call, because the web server gets its port late. Immutable. */
+/**
+ * This application as an instance. It is looked up at each call, because the web server gets its port late. Immutable.
+ */
 record OwnRegistration(DiscoveryProperties properties, Environment environment, Supplier<String> machine)
         implements Registration {
     @Override

@@ -25,8 +25,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
- * Fails the start for a property that would have no effect. Spring's own check prints the value, which may be a password
- * under a misspelt name. Stateless.
+ * Fails the start for a property that would have no effect. Spring's own check prints the value, which may be a
+ * password under a misspelt name. Stateless.
  */
 final class PropertyNames {
     /** The properties of Spring Cloud Consul that have no counterpart, and what to do instead. */

@@ -10,7 +10,9 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
-/** Settings, local files and keys from a few colliding names. Each value tells where it is from. Confined to one thread. */
+/**
+ * Settings, local files and keys from a few colliding names. Each value tells where it is from. Confined to one thread.
+ */
 final class GeneratedConfig {
     private static final List<String> NAMES = List.of("x.a", "x.b", "x.max-size", "x.maxSize", "x.deep.c");
     private static final List<String> PROFILES = List.of("prod", "eu", "default");

@@ -56,8 +56,9 @@ public final class EtcdNode implements AutoCloseable {
     }
 
     /**
-     * Holds back what all members in this JVM log from now on, until the future completes, and for at most five minutes.
-     * This is for a member that starts before the application has set its logging up. Up to 4,096 lines are kept.
+     * Holds back what all members in this JVM log from now on, until the future completes, and for at most five
+     * minutes. This is for a member that starts before the application has set its logging up. Up to 4,096 lines are
+     * kept.
      */
     public static void holdLogsUntil(Future<?> ready) {
         Loggers.holdUntil(ready);

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An update takes effect exactly once, a program can read it from its cache, and an edit does not outlast a kept key. */
+/**
+ * An update takes effect exactly once, a program can read it from its cache, and an edit does not outlast a kept key.
+ */
 @Timeout(120)
 class AtomicUpdateTest {
     private final EmbeddedEtcd etcd = EmbeddedEtcd.start();

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last step of a repair, a replacement or a join: the learner that is to vote proposes its own promotion. That needs no user's
- * token, and works with any leader. Other learners are not promoted. Thread-safe; never blocks.
+ * The last step of a repair, a replacement or a join: the learner that is to vote proposes its own promotion. That
+ * needs no user's token, and works with any leader. Other learners are not promoted. Thread-safe; never blocks.
  *
  * <p>The learner has caught up when a linearizable read takes no longer than an election timeout, because such a read
  * waits until the learner has applied everything that was committed. Its hash must then equal that of every connected

@@ -68,7 +68,9 @@ public final class DirectoryInspection {
         SnapshotMetadata start = withoutLog ? null : start();
         if (start != null) {
             StoreFacts store = content == null ? null : StoreFacts.read(member.snap(), member.lmdb(), start);
-            if (store != null && store.index() != content.applied().index()) {
+            if (content != null
+                    && store != null
+                    && store.index() != content.applied().index()) {
                 // The member ended while it replaced its store by a snapshot from the leader.
                 content = database(store.place());
             }
