@@ -2,10 +2,11 @@ package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.history.DivergedException;
 import dev.cairn.member.history.PeerState;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.Table;
 import dev.cairn.proto.authpb.Permission;
@@ -336,7 +337,7 @@ final class HistoryRun {
     private long awaitEnd(SimProcess process, long since) {
         await("the end of " + process.member(), () -> !process.isAlive());
         Throwable failure = process.failure.getNow(null);
-        check(failure instanceof DivergedException || failure instanceof LostLogException, "the end is " + failure);
+        check(StopReason.of(failure).runbook() == Runbook.DIFFERENT_DATA || failure instanceof LostLogException, "the end is " + failure);
         long took = scheduler.now() - since;
         check(took < STOP_NANOS, "the end has taken " + took + " ns");
         return took;

@@ -3,9 +3,6 @@ package dev.cairn.simulation;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.LeaseException;
-import dev.cairn.member.api.DamagedMemberException;
-import dev.cairn.member.api.StartException;
-import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.BootstrapPlan;
 import dev.cairn.member.repair.Presence;
@@ -13,6 +10,8 @@ import dev.cairn.member.repair.Refusal;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.DamagedStoreException;
@@ -295,7 +294,7 @@ enum PlantedBugs {
     SERVED_DIRECTORY_REPLACED("less data", () -> new PlantedBug() {
         @Override
         Throwable onFailure(Throwable failure) {
-            return failure instanceof RefusedDirectoryException ? new DamagedStoreException("refused") : failure;
+            return StopReason.of(failure) instanceof StopReason.RefusedDirectory ? new DamagedStoreException("refused") : failure;
         }
 
         @Override
@@ -323,7 +322,7 @@ enum PlantedBugs {
     PASSING_FAULT_IS_FINAL("fewer members serve", () -> new PlantedBug() {
         @Override
         Throwable onFailure(Throwable failure) {
-            return failure instanceof DamagedMemberException ? new DamagedStoreException("incomplete") : failure;
+            return StopReason.of(failure) instanceof StopReason.Incomplete ? new DamagedStoreException("incomplete") : failure;
         }
 
         @Override

@@ -1,12 +1,12 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.BootstrapPlan;
-import dev.cairn.member.repair.EmptiedDirectoryException;
 import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
 import dev.cairn.mvcc.DamagedStoreException;
 import java.io.IOException;
 import java.util.HashSet;
@@ -92,7 +92,7 @@ final class SimBootstrap {
         }
         if (machine.config().autoJoin() && !storage.hasLog()) {
             lists.add(BootstrapPlan.of(machine.config()).members());
-            throw new EmptiedDirectoryException(List.of());
+            throw StopException.noData(List.of());
         }
         if (world.mishaps() && !storage.hasLog()) {
             askPeers();
@@ -142,7 +142,7 @@ final class SimBootstrap {
         if (machine.config().autoRepair()
                 && machine.config().repairEmptyDataDir()
                 && (started || bootstraps && serves && ownId != first.id())) {
-            throw new EmptiedDirectoryException(running);
+            throw StopException.noData(running);
         }
         // A twin does not get as far as the network.
         if (world.machineAt(machine.url()) != machine || (bootstraps ? started && ownId == first.id() : own == null)) {

@@ -3,14 +3,12 @@ package dev.cairn.simulation;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberLimits;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StartException;
-import dev.cairn.member.corruption.Damage;
-import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.Supervisor;
-import dev.cairn.raft.LostLogException;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.simulation.device.WallClock;
 import dev.cairn.simulation.plan.DrawnLimits;
 import dev.cairn.simulation.plan.Losses;
@@ -278,7 +276,8 @@ final class SimMember {
             exit(failure);
             return;
         }
-        boolean isRefused = failure instanceof RefusedDirectoryException || failure instanceof LostLogException;
+        StopReason reason = StopReason.of(failure);
+ boolean isRefused = reason instanceof StopReason.RefusedDirectory || reason instanceof StopReason.LostLog;
         if (world.checked() && isRefused && volume.hasServed()) {
             throw new AssertionError("identity: " + this + " is refused, but has lost nothing");
         }
@@ -288,7 +287,7 @@ final class SimMember {
             return;
         }
         process = null;
-        expectsRepair = Damage.byChecksum(failure).isPresent();
+        expectsRepair = reason instanceof StopReason.Checksum;
         failing.failure.complete(bug.onFailure(failure));
     }
 
@@ -317,7 +316,8 @@ final class SimMember {
     /** The process ends by itself. */
     void exit(Throwable failure) {
         if (volume.isRestored()
-                && (failure instanceof RefusedDirectoryException || failure instanceof StartException)) {
+                && failure instanceof StartException
+ && StopReason.of(failure).runbook() != Runbook.DIFFERENT_DATA) {
             scheduler.note(this + " is restored, and ends; the operator empties it: " + failure);
             volume.replace(true);
             return;
@@ -325,7 +325,7 @@ final class SimMember {
         boolean expected = world.mishaps()
                 && (failure instanceof StartException
                         || failure instanceof IllegalStateException
-                        || Damage.runbookFor(failure) != Runbook.MEMBER_DOWN);
+                        || StopReason.of(failure).runbook() != Runbook.MEMBER_DOWN);
         // An empty member ends in order to read a new list.
         expected |= failure instanceof StartException
                 && String.valueOf(failure.getMessage()).contains(NEW_LIST);

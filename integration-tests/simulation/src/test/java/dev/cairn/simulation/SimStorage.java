@@ -3,14 +3,15 @@ package dev.cairn.simulation;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.api.DamagedMemberException;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.snapshot.ReceivedStores;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.DamagedStoreException;
@@ -293,7 +294,7 @@ final class SimStorage {
                 log,
                 SnapListener.NONE);
         if (hasLog() && !logMounted) {
-            throw DamagedMemberException.incomplete("a store, but no write-ahead log");
+            throw new StopException(new StopReason.Incomplete("a store, but no write-ahead log"));
         }
         if (hasLog()) {
             return plant(bug, recovery.restart());

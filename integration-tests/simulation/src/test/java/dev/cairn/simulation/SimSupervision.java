@@ -1,6 +1,5 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.BootstrapPlan;
 import dev.cairn.member.repair.Presence;
 import dev.cairn.member.repair.Refusal;
@@ -8,6 +7,7 @@ import dev.cairn.member.repair.Repair;
 import dev.cairn.member.repair.ReplaceRequest;
 import dev.cairn.member.repair.ReplaceResponse;
 import dev.cairn.member.repair.Supervisor;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.telemetry.metrics.RepairMetrics;
 import java.io.IOException;

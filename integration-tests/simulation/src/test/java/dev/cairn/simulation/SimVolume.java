@@ -1,6 +1,6 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.simulation.plan.DrawnLimits;

@@ -3,7 +3,7 @@ package dev.cairn.it.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.it.process.Programs;
-import dev.cairn.member.api.Runbook;
+import dev.cairn.member.stop.Runbook;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Arrays;

@@ -9,7 +9,7 @@ import dev.cairn.crypto.ProcessTls;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.files.ProcessName;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.proto.EtcdVersion;

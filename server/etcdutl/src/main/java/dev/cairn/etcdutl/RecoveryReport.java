@@ -3,10 +3,10 @@ package dev.cairn.etcdutl;
 import static java.util.stream.Collectors.joining;
 
 import dev.cairn.backup.archive.PointInTime;
-import dev.cairn.member.api.Runbook;
 import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.Runbook;
 import dev.cairn.proto.etcdserverpb.AlarmMember;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.storage.quorum.QuorumRecovery;

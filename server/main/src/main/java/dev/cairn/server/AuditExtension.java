@@ -4,7 +4,7 @@ import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.rpc.AuditInterceptor;

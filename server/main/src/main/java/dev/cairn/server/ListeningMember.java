@@ -3,7 +3,7 @@ package dev.cairn.server;
 import dev.cairn.cluster.peer.PeerPort;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.HttpHandler;

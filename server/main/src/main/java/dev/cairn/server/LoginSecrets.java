@@ -4,7 +4,7 @@ import dev.cairn.auth.password.PasswordHasher;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.access.TokenProviders;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import java.security.SecureRandom;
 import java.util.function.LongSupplier;
 

@@ -13,7 +13,7 @@ import dev.cairn.crypto.ProcessTls;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.failpoint.FailPoints;
 import dev.cairn.files.ProcessName;
-import dev.cairn.member.api.Runbook;
+import dev.cairn.member.stop.Runbook;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.logging.StartConfigurator;

@@ -1,6 +1,6 @@
 package dev.cairn.server;
 
-import dev.cairn.member.api.Runbook;
+import dev.cairn.member.stop.Runbook;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.threads.OutOfMemory;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -9,10 +9,10 @@ import dev.cairn.config.StartFields;
 import dev.cairn.config.StartupHint;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.api.DiscoveryException;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StartException;
-import dev.cairn.member.corruption.Damage;
 import dev.cairn.member.repair.Supervisor;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.member.thread.ThreadStacks;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -97,7 +97,7 @@ public final class ServerCommand {
                     .addKeyValue(
                             "error",
                             e instanceof RuntimeException || e instanceof Error ? e.toString() : GoErrors.text(e))
-                    .addKeyValue("runbook", Damage.runbookFor(e).link())
+                    .addKeyValue("runbook", StopReason.of(e).runbook().link())
                     .log();
             return EXIT_FAILURE;
         }
@@ -239,7 +239,7 @@ public final class ServerCommand {
                 .setMessage("unrecoverable failure; exiting")
                 .addKeyValue("thread", thread)
                 .addKeyValue("reason", rootOf(failure).toString())
-                .addKeyValue("runbook", Damage.runbookFor(failure).link())
+                .addKeyValue("runbook", StopReason.of(failure).runbook().link())
                 .setCause(failure)
                 .log();
         if (!stopping.get()) {

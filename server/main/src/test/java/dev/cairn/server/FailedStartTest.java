@@ -8,7 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.net.EventLoops;

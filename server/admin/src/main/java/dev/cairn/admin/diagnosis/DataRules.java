@@ -1,7 +1,7 @@
 package dev.cairn.admin.diagnosis;
 
-import dev.cairn.member.api.Runbook;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.Runbook;
 import dev.cairn.proto.cairnpb.CompactionHash;
 import dev.cairn.proto.cairnpb.Diagnosis.Detail;
 import dev.cairn.proto.cairnpb.Finding;

@@ -1,6 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
-import dev.cairn.member.api.Runbook;
+import dev.cairn.member.stop.Runbook;
 import dev.cairn.proto.cairnpb.Finding;
 import java.util.Locale;
 

@@ -2,7 +2,7 @@ package dev.cairn.admin.diagnosis;
 
 import static dev.cairn.admin.diagnosis.ClusterReports.vitals;
 
-import dev.cairn.member.api.Runbook;
+import dev.cairn.member.stop.Runbook;
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.Latency;

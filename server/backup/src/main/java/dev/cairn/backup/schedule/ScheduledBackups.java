@@ -7,7 +7,7 @@ import dev.cairn.config.BackupSettings;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.config.UploadSettings;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.StoreFailedException;
 import dev.cairn.proto.cairnpb.BackupStatus;

@@ -4,18 +4,18 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.defragment.Defragmentation;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.meter.StorageMeter;
-import dev.cairn.member.repair.EmptiedDirectoryException;
 import dev.cairn.member.repair.PromotionMarker;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairReason;
 import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
 import dev.cairn.memory.MemoryCap;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.StoreOptions;
@@ -152,7 +152,7 @@ public final class Bootstrap {
             throws IOException, StartException, InterruptedException {
         checkEmpty(config, directory, recovery);
         if (config.autoJoin()) {
-            throw new EmptiedDirectoryException(List.of());
+            throw StopException.noData(List.of());
         }
         InitialMembership initialMembers = new InitialMembership(config, services);
         boolean bootstraps = config.bootstrapsCluster();

@@ -12,12 +12,12 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.DiscoveryException;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.BootstrapMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.member.repair.EmptiedDirectoryException;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.storage.directory.AdvertisedUrls;
 import dev.cairn.storage.directory.PeerUrlComparison;
@@ -85,7 +85,7 @@ final class InitialMembership {
         Member self = self(members);
         PeerQueries.RemoteCluster running = running(members);
         if (running != null && repairsEmptyDirectory() && hasStartedWithout(running, self)) {
-            throw new EmptiedDirectoryException(running.members());
+            throw StopException.noData(running.members());
         }
         if (running != null && isStarted(running, self)) {
             throw new StartException(
@@ -203,7 +203,7 @@ final class InitialMembership {
         }
         if (repairsEmptyDirectory() && startedAt(existing, self(members).peerUrls()) != null) {
             // Before the comparison with the flags, which are out of date if the cluster has grown since.
-            throw new EmptiedDirectoryException(existing.members());
+            throw StopException.noData(existing.members());
         }
         List<Member> matched = match(members, existing, InitialCluster.hintOfSharedNames(named));
         Member found = self(matched);

@@ -2,9 +2,9 @@ package dev.cairn.etcdutl.member;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.repair.RepairFiles;
 import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;

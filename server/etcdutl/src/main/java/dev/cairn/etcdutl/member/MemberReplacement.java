@@ -2,11 +2,11 @@ package dev.cairn.etcdutl.member;
 
 import dev.cairn.config.ConfigException;
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.RepairReason;
 import dev.cairn.member.repair.RepairRecord;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.proto.etcdserverpb.MemberListResponse;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -10,7 +10,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.crypto.PemKeys;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,7 @@
 package dev.cairn.member.api;
 
+import dev.cairn.member.stop.StartException;
+
 /** The cluster was not found through the discovery service. Its token may have been used before. */
 public final class DiscoveryException extends StartException {
     public DiscoveryException(String reason, Throwable cause) {

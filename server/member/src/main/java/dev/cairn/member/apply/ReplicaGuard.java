@@ -1,8 +1,9 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StoppedReplicaException;
 import dev.cairn.member.membership.Replica;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -52,33 +53,37 @@ public final class ReplicaGuard {
         differs = true;
     }
 
-    /** @throws StoppedReplicaException if the replica has to stop */
-    public void check(long nowNanos) {
+    /** @throws StopException if the replica has to stop */
+    public void check(long nowNanos) throws StopException {
         if (!replica.isActive()) {
             return;
         }
         if (differs) {
-            throw new StoppedReplicaException(
+            throw stop(
                     "its keys differ from those of the voters; remove it, and add it again with an empty data directory",
                     Runbook.REPLACE_A_MEMBER);
         }
         Exception failure = snapshotFailure.get();
         if (failure != null) {
-            throw new StoppedReplicaException(
+            throw stop(
                     "it cannot store the snapshot that the leader keeps sending (" + failure.getMessage()
                             + "); check its disk, which needs room for two more copies of the data",
                     Runbook.FULL_DISK);
         }
         if (isFullAlone(nowNanos)) {
             throw quota.isFileTooLarge()
-                    ? new StoppedReplicaException(
+                    ? stop(
                             "its file has outgrown --quota-backend-bytes and cannot be defragmented; add disk space",
                             Runbook.FULL_DISK)
-                    : new StoppedReplicaException(
+                    : stop(
                             "its store has " + quota.bytesInUse() + " bytes, its quota is " + quota.fullBytes()
                                     + ", and the voters accept more; give it their --quota-backend-bytes",
                             Runbook.NOSPACE);
         }
+    }
+
+    private static StopException stop(String cause, Runbook runbook) {
+        return new StopException(new StopReason.Other(runbook), "the replica stops, because " + cause);
     }
 
     private boolean isFullAlone(long nowNanos) {

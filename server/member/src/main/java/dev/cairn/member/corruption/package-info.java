@@ -7,7 +7,7 @@
  * waits for the network, so it runs on a separate thread, which exists only while there is a comparison to make.
  * {@link dev.cairn.member.corruption.PeerHashes} is the interface for requests to peers.
  *
- * <p>{@link dev.cairn.member.corruption.Damage} tells damage from other failures.
+ * <p>{@link dev.cairn.member.stop.StopReason} tells damage from other failures.
  */
 @NullMarked
 package dev.cairn.member.corruption;

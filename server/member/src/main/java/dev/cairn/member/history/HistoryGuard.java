@@ -4,11 +4,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.auth.GrantRule;
-import dev.cairn.member.api.Runbook;
 import dev.cairn.member.loop.RequestIds;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StopException;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.proto.historypb.Comparison;
 import dev.cairn.proto.historypb.HistoryReport;
@@ -34,9 +35,9 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * what is proved                                                         what this member does
  * it differs from a peer                                                 exchanges no messages with that peer
- * it differs from a quorum of voters, which agree with each other        exits with DivergedException
- * a leader that sends no reports has other entries than it has applied   exits with DivergedException
- * a voter has seen it apply entries that it now lacks                    exits with LostLogException
+ * it differs from a quorum of voters, which agree with each other        exits as Diverged or Forked
+ * a leader that sends no reports has other entries than it has applied   exits as Forked
+ * a voter has seen it apply entries that it now lacks                    exits as LostLog
  * a candidate lacks entries that a voter knows to be committed           gives that candidate no vote
  * </pre>
  *
@@ -208,13 +209,13 @@ public final class HistoryGuard {
                 .addKeyValue("differs-at-index", peer.differenceIndex())
                 .addKeyValue("differs-in", StatePart.describe(peer.differingParts()))
                 .addKeyValue("different-entries", peer.isForked())
-                .addKeyValue("remote-peer-has", DivergedException.describe(peer.position()))
-                .addKeyValue("local-member-has", DivergedException.describe(own.position()))
+                .addKeyValue("remote-peer-has", Divergence.describe(peer.position()))
+                .addKeyValue("local-member-has", Divergence.describe(own.position()))
                 .log();
     }
 
     @GuardedBy("lock")
-    private @Nullable DivergedException divergence() {
+    private @Nullable StopException divergence() {
         List<PeerHistory> against = voters().filter(PeerHistory::differs).toList();
         // An agreement from before this index says nothing: all members may have gone their own ways there.
         long index =
@@ -224,7 +225,7 @@ public final class HistoryGuard {
                     .filter(other -> other.id() == one.id() || one.agreesWith(other, index))
                     .toList();
             if (side.size() >= quorum()) {
-                return new DivergedException(cluster.localId(), own.position(), side);
+                return Divergence.fromMajority(cluster.localId(), own.position(), side);
             }
         }
         return null;
@@ -363,7 +364,7 @@ public final class HistoryGuard {
         }
         synchronized (lock) {
             if (verdict == null && !peers.containsKey(append.from())) {
-                verdict = new DivergedException(cluster.localId(), own.position(), append.from(), index);
+                verdict = Divergence.fromLeader(cluster.localId(), own.position(), append.from(), index);
                 wake.run();
             }
         }

@@ -17,6 +17,7 @@ import dev.cairn.member.identity.GuardMachine.Verdict;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.StopException;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.threads.ThreadOwner;
 import java.io.IOException;
@@ -222,21 +223,18 @@ public final class DirectoryGuard implements Duty {
         wake.run();
     }
 
-    /**
-     * @throws RefusedDirectoryException when the member must stop, because its peers do not accept its directory
-     * @throws SupersededException when it must stand down for a recovered cluster, or for the original of one
-     */
+    /** @throws StopException when its peers refuse the directory, or the member must stand down */
     @Override
-    public int doWork(long nowNanos) throws IOException, RefusedDirectoryException, SupersededException {
+    public int doWork(long nowNanos) throws IOException, StopException {
         succession.doWork(nowNanos);
         handle(new Tick(nowNanos, members.get()));
         State now = state;
         Knowledge known = now.known();
         if (now instanceof Refused) {
             throw known.peersOfOtherBootstrap().isEmpty()
-                    ? new RefusedDirectoryException(
+                    ? DirectoryRefusal.byPeers(
                             config, known.ids().owner(), known.peersWithOtherId(), !now.served())
-                    : new RefusedDirectoryException(config, known.ids(), known.peersOfOtherBootstrap());
+                    : DirectoryRefusal.byOtherBootstrap(config, known.ids(), known.peersOfOtherBootstrap());
         }
         Content next = new Content(known.ids(), now.served());
         if (next.equals(written)) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * Two members that meet send each other their {@link DirectoryIds}. Both see the same two lists, so both reach the same
  * decision without a quorum. The first row that applies counts. The last column says what this member remembers about
- * the peer, for the transitions below.
+ * the peer, for {@link #isRefusedBy}.
  *
  * <pre>
  * the two lists show that                                      verdict           the peer counts as
@@ -38,22 +38,7 @@ import org.jspecify.annotations.Nullable;
  * and C becomes Refused at once. If C had served from this directory before, it would only ignore A until a majority of
  * the voters said the same, because a single peer may itself be out of date.
  *
- * <h2>Transitions</h2>
- *
- * A pair that is not listed changes no state.
- *
- * <pre>
- * state      event      condition                                                         next state
- * New        Met        the peer has another ID for this member, and is not removed       Refused
- *            Met        the foreign members are at least two, and as many as a quorum     Refused
- *            Published                                                                    OnTrial
- * OnTrial    Met        the peer has another ID for this member, and is not removed       Refused
- *            Tick       3 s after the first tick; a learner does not wait                 Accepted
- * Restarted  Met        a majority of the voters have another ID for this member          Refused
- *            Met        the foreign members are at least two, and as many as a quorum     Refused
- *            Published                                                                    Accepted
- * Accepted   Met        a majority of the voters have another ID for this member          Refused
- * </pre>
+ * <h2>States</h2>
  *
  * A process begins in Restarted if its directory has been Accepted before, and otherwise in New. In OnTrial and
  * Accepted, a member without a bootstrap ID chooses one as soon as it knows the directories of all published members.
@@ -93,9 +78,11 @@ final class GuardMachine {
 
         /** Whether a quorum has accepted the directory, in this process or an earlier one. */
         default boolean served() {
-            return this instanceof Restarted
-                    || this instanceof Accepted
-                    || (this instanceof Refused refused && refused.hadServed());
+            return switch (this) {
+                case New _, OnTrial _ -> false;
+                case Restarted _, Accepted _ -> true;
+                case Refused(_, boolean hadServed) -> hadServed;
+            };
         }
     }
 
@@ -159,15 +146,12 @@ final class GuardMachine {
 
     /** @throws IllegalStateException if an invariant is broken */
     Transition step(State state, Event event) {
-        Transition transition;
-        if (state instanceof Refused) {
-            transition = new Transition(state, Verdict.IGNORED);
-        } else if (event instanceof Met met) {
-            transition = met(state, met.theirs(), met.view());
-        } else {
-            State next = event instanceof Tick tick ? ticked(state, tick) : published(state);
-            transition = new Transition(withBootstrapId(next, event.view()), Verdict.IGNORED);
-        }
+        Transition transition = switch (event) {
+            case Event _ when state instanceof Refused -> new Transition(state, Verdict.IGNORED);
+            case Met(DirectoryIds theirs, Cluster.View view) -> met(state, theirs, view);
+            case Published(Cluster.View view) -> new Transition(withBootstrapId(published(state), view), Verdict.IGNORED);
+            case Tick tick -> new Transition(withBootstrapId(ticked(state, tick), tick.view()), Verdict.IGNORED);
+        };
         checkInvariants(state, event, transition);
         return transition;
     }
@@ -197,9 +181,24 @@ final class GuardMachine {
                 learned,
                 with(before.peersWithOtherId(), peer, hasOtherId),
                 with(before.peersOfOtherBootstrap(), peer, foreign));
-        boolean refused = (hasOtherId && (!state.served() || isOutvoted(known, view)))
-                || (foreign && !isPublished(state) && !forced && isOutnumbered(known, view));
+        boolean refused = isRefusedBy(
+                state, hasOtherId, hasOtherId && isOutvoted(known, view), foreign && !forced && isOutnumbered(known, view));
         return new Transition(refused ? new Refused(known, state.served()) : with(state, known), verdict);
+    }
+
+    /**
+     * @param onePeer whether the peer has another ID for this member
+     * @param mostVoters whether a majority of the voters now have one
+     * @param otherBootstrap whether the foreign members are now at least two, and as many as a quorum
+     */
+    private static boolean isRefusedBy(State state, boolean onePeer, boolean mostVoters, boolean otherBootstrap) {
+        return switch (state) {
+            case New _ -> onePeer || otherBootstrap;
+            case OnTrial _ -> onePeer;
+            case Restarted _ -> mostVoters || otherBootstrap;
+            case Accepted _ -> mostVoters;
+            case Refused _ -> true;
+        };
     }
 
     private static Verdict verdict(DirectoryIds ours, DirectoryIds theirs) {
@@ -241,10 +240,11 @@ final class GuardMachine {
     }
 
     private static State published(State state) {
-        if (state instanceof New) {
-            return new OnTrial(state.known(), null);
-        }
-        return state instanceof Restarted ? new Accepted(state.known()) : state;
+        return switch (state) {
+            case New(Knowledge known) -> new OnTrial(known, null);
+            case Restarted(Knowledge known) -> new Accepted(known);
+            case OnTrial _, Accepted _, Refused _ -> state;
+        };
     }
 
     private static State ticked(State state, Tick tick) {
@@ -275,17 +275,20 @@ final class GuardMachine {
     }
 
     static boolean isPublished(State state) {
-        return state instanceof OnTrial || state instanceof Accepted;
+        return switch (state) {
+            case OnTrial _, Accepted _ -> true;
+            case New _, Restarted _, Refused _ -> false;
+        };
     }
 
     private static State with(State state, Knowledge known) {
-        if (state instanceof New) {
-            return new New(known);
-        }
-        if (state instanceof OnTrial trial) {
-            return new OnTrial(known, trial.endNanos());
-        }
-        return state instanceof Restarted ? new Restarted(known) : new Accepted(known);
+        return switch (state) {
+            case New _ -> new New(known);
+            case OnTrial trial -> new OnTrial(known, trial.endNanos());
+            case Restarted _ -> new Restarted(known);
+            case Accepted _ -> new Accepted(known);
+            case Refused refused -> new Refused(known, refused.hadServed());
+        };
     }
 
     private static void checkInvariants(State state, Event event, Transition transition) {

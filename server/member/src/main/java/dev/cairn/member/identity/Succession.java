@@ -5,6 +5,7 @@ import dev.cairn.member.identity.GuardMachine.State;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.StopException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -133,7 +134,7 @@ public final class Succession {
         if (theirs != null && superseded.include(callerCluster, theirs)) {
             synchronized (lock) {
                 if (isPending) {
-                    standDown(SupersededException.predecessorHasQuorum(MemberIdentity.hex(theirs.owner())));
+                    standDown(StandDown.predecessorHasQuorum(MemberIdentity.hex(theirs.owner())));
                 }
             }
         }
@@ -143,7 +144,7 @@ public final class Succession {
     public void hasRivalAt(String url) {
         synchronized (lock) {
             if (isPending) {
-                standDown(SupersededException.rivalAt(url));
+                standDown(StandDown.rivalAt(url));
             }
         }
     }
@@ -162,7 +163,7 @@ public final class Succession {
         SupersededHistories others = SupersededHistories.parse(histories).without(superseded);
         if (isPeer && others.displace(clusterId, ids(), !(state.get() instanceof New), url)) {
             synchronized (lock) {
-                standDown(SupersededException.successorAt(url));
+                standDown(StandDown.successorAt(url));
             }
         } else if (isPeer && !mayServe.isDone() && answered.add(peer)) {
             wake.run();
@@ -197,8 +198,8 @@ public final class Succession {
         return hasStoodDown() || isPending() || (isSoleVoter && lacksAnswer);
     }
 
-    /** @throws SupersededException when the member must stop */
-    void doWork(long nowNanos) throws IOException, SupersededException {
+    /** @throws StopException when the member must stop */
+    void doWork(long nowNanos) throws IOException, StopException {
         boolean wasPending = isPending;
         boolean isOver = false;
         if (!mayServe.isDone() && GuardMachine.isPublished(state.get())) {
@@ -212,7 +213,7 @@ public final class Succession {
             isPending = wasPending && (!isOver || why != null);
         }
         if (why != null) {
-            throw SupersededException.record(log, why);
+            throw StandDown.record(log, why);
         }
         if (!isStored && !superseded.isEmpty()) {
             superseded.store(log);

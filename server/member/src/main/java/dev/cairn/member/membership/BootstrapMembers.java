@@ -2,7 +2,7 @@ package dev.cairn.member.membership;
 
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -3,10 +3,10 @@ package dev.cairn.member.repair;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.BootstrapMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.StartException;
 import java.util.List;
 import java.util.stream.Stream;
 

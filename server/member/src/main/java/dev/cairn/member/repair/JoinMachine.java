@@ -15,14 +15,7 @@ import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
 import dev.cairn.member.repair.SupervisorAction.RefuseStart;
 import dev.cairn.member.repair.SupervisorAction.Retire;
 import dev.cairn.member.repair.SupervisorAction.Wait;
-import dev.cairn.member.repair.SupervisorEvent.Checked;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
-import dev.cairn.member.repair.SupervisorEvent.ListChecked;
-import dev.cairn.member.repair.SupervisorEvent.Refused;
-import dev.cairn.member.repair.SupervisorEvent.Rejected;
-import dev.cairn.member.repair.SupervisorEvent.Replaced;
-import dev.cairn.member.repair.SupervisorEvent.RoundEnded;
-import dev.cairn.member.repair.SupervisorEvent.VolumeChanged;
 import dev.cairn.member.repair.SupervisorMachine.Transition;
 import dev.cairn.member.repair.SupervisorState.Asking;
 import dev.cairn.member.repair.SupervisorState.Checking;
@@ -30,7 +23,6 @@ import dev.cairn.member.repair.SupervisorState.Closed;
 import dev.cairn.member.repair.SupervisorState.Copy;
 import dev.cairn.member.repair.SupervisorState.Ended;
 import dev.cairn.member.repair.SupervisorState.Request;
-import dev.cairn.member.repair.SupervisorState.Retired;
 import dev.cairn.member.repair.SupervisorState.Seeking;
 import dev.cairn.member.repair.SupervisorState.SettingAside;
 import dev.cairn.member.repair.SupervisorState.Starting;
@@ -40,33 +32,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link SupervisorMachine} for a member with {@code --auto-join} that belongs to no cluster: it is empty,
- * or its files are those of a removed member. It also has the rows of the {@link CopyCheck}. Stateless.
+ * The transitions of {@link SupervisorMachine} for a member with {@code --auto-join} that belongs to no cluster: it is empty,
+ * or its files are those of a removed member. It also has those of the {@link CopyCheck}. Stateless.
  *
  * <p>Each second, a Seeking member makes a {@link PresenceRound}. If the verdict is ASK, it then sends the round of
  * requests that a repair sends ({@link Repair}), marked as those of a member that joins.
  *
- * <pre>
- * state     event                         condition                             next state
- * Seeking   RoundEnded BOOTSTRAP                                                Closed; it then bootstraps the cluster
- *           RoundEnded JOIN, Replaced     the directory has no files            Closed; it then joins
- *           RoundEnded JOIN, Replaced                                           SettingAside; no file is deleted
- *           RoundEnded WAIT               the lists have differed for 30 s      Ended
- *           RoundEnded WAIT               no peer has run for 11 minutes        Ended
- *           RoundEnded ASK or WAIT                                              Seeking
- *           Refused, Rejected                                                   Seeking
- *           Identified                    the cluster has a member at its URLs  Asking, for the repair of that member
- *           VolumeChanged                                                       Closed
- * Checking  Checked                       the member may start                  Starting
- *           Checked                       the files are a copy                  Copy, for as long as the process runs
- *           Checked                       it has waited for 11 minutes          Ended
- *           Checked                                                             Checking
- *           VolumeChanged                                                       Closed
- * Retired   ListChecked                   the intended members name it again    Closed, and then Seeking
- *           ListChecked                                                         Retired
- * </pre>
- *
- * A process cannot learn a new list. So it exits if its list may be out of date, and its next start reads the flags
+ * <p>A process cannot learn a new list. So it exits if its list may be out of date, and its next start reads the flags
  * again.
  */
 final class JoinMachine {
@@ -77,33 +49,8 @@ final class JoinMachine {
 
     private JoinMachine() {}
 
-    /** Returns null if the event cannot occur in this state. */
-    static @Nullable Transition transition(Seeking state, SupervisorEvent event, long nowNanos) {
-        if (event instanceof RoundEnded roundEnded) {
-            return roundEnded(state, roundEnded.outcome(), nowNanos);
-        }
-        if (event instanceof Refused refused) {
-            return to(state, new Wait(refused.refusal()));
-        }
-        if (event instanceof Rejected) {
-            // The peer has answered as if for a repair, so it does not add members.
-            return to(state, new Wait(Obstacle.NO_PEER_ADMITS.with()));
-        }
-        if (event instanceof Replaced replaced) {
-            return enter(state, replaced.identity(), replaced.members());
-        }
-        if (event instanceof Identified identified) {
-            return repair(state, identified, nowNanos);
-        }
-        return event instanceof VolumeChanged ? to(new Closed(null), Do.UNLOCK) : null;
-    }
-
-    /** Returns null if the event cannot occur in this state. */
-    static @Nullable Transition transition(Checking state, SupervisorEvent event, long nowNanos) {
-        if (!(event instanceof Checked checked)) {
-            return event instanceof VolumeChanged ? to(new Closed(null), Do.UNLOCK) : null;
-        }
-        Refusal refusal = checked.refusal();
+    /** @param refusal null if the member may start */
+ static Transition checked(Checking state, @Nullable Refusal refusal, long nowNanos) {
         if (refusal == null) {
             return to(new Starting(state.damage()), Do.UNLOCK, Do.START);
         }
@@ -114,11 +61,8 @@ final class JoinMachine {
         return exits ? to(new Ended(null), new RefuseStart(refusal)) : to(state, new Wait(refusal));
     }
 
-    static Transition transition(Retired state, ListChecked checked) {
-        return checked.isListed() ? to(new Closed(null), Do.UNLOCK) : to(state, new Wait(Obstacle.RETIRED.with()));
-    }
-
-    private static @Nullable Transition roundEnded(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
+    /** Returns null for a verdict that cannot occur. */
+ static @Nullable Transition roundEnded(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
         return switch (outcome.verdict()) {
             case BOOTSTRAP -> state.wasRemoved() ? null : start(Step.FOUNDING, outcome.identity(), outcome.members());
             case JOIN -> enter(state, outcome.identity(), outcome.members());
@@ -147,7 +91,8 @@ final class JoinMachine {
         return exits ? to(new Ended(null), new RefuseStart(refusal)) : to(state, new Wait(refusal));
     }
 
-    private static Transition enter(Seeking state, MemberIdentity identity, List<Member> members) {
+    /** The cluster has an ID for the member. No file is deleted. */
+ static Transition enter(Seeking state, MemberIdentity identity, List<Member> members) {
         if (state.isBlank()) {
             return start(Step.JOINING, identity, members);
         }
@@ -161,7 +106,8 @@ final class JoinMachine {
         return to(new Closed(null), new RecordIdentity(record), Do.UNLOCK);
     }
 
-    private static Transition repair(Seeking state, Identified identified, long nowNanos) {
+    /** The cluster has a member at its URLs, so it asks for the repair of that member. */
+ static Transition repair(Seeking state, Identified identified, long nowNanos) {
         RepairRecord record =
                 new RepairRecord(Step.ASKING, Cause.EMPTY.reason(), identified.identity(), identified.members());
         long reopenNanos = nowNanos + SupervisorMachine.PATIENCE_AFTER_START_NANOS;

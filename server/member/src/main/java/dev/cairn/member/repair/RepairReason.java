@@ -1,5 +1,6 @@
 package dev.cairn.member.repair;
 
+import dev.cairn.member.stop.StopException;
 import java.util.Arrays;
 
 /**
@@ -17,7 +18,7 @@ public record RepairReason(Cause cause, String text) {
         /** The files fail their own checksums. The text says where. */
         DAMAGED(""),
         /** The directory has no data, and the cluster has run with this member. */
-        EMPTY("the data directory is empty, but the cluster already runs"),
+        EMPTY(StopException.NO_DATA),
         /** The directory has never served, and the peers know the member by another one. */
         NEW_AND_REFUSED("the peers refuse this new directory"),
         /**

@@ -25,23 +25,6 @@ import org.jspecify.annotations.Nullable;
  * ID as a <i>vacancy</i>, and adds the learner. B then confirms again, finds a member at the same URLs that has never
  * started, and responds with JOIN.
  *
- * <h2>Transitions</h2>
- *
- * A pair that is not listed cannot occur, and throws.
- *
- * <pre>
- * state       the peer                          event      next state
- * Confirming  makes a linearizable read         Confirmed  by the table below
- *                                               Failed     Answered: WAIT, no quorum
- * Dialling    fetches the member's token from   Dialled    Answered: READY if a URL leads to the member, else WAIT
- *             the member's peer URLs
- * Removing    proposes to remove the old ID     Applied    Confirming
- * Disarming   proposes to end one of its alarms Applied    Confirming
- * Adding      proposes to add a learner         Applied    Confirming
- * any of these three                            Failed     Answered: WAIT
- * Answered    sends the response
- * </pre>
- *
  * <h2>After Confirmed</h2>
  *
  * The first row that applies counts. A dry run is a request in the mode CHECK or COMPARE.
@@ -95,9 +78,14 @@ final class ReplacementMachine {
     /** Each state is also the action that the peer takes on entering it. */
     sealed interface State {}
 
-    record Confirming() implements State {}
+    /** The peer makes a linearizable read. */
+ record Confirming() implements State {}
 
-    /** @param ready the response if one of the URLs leads to the member */
+    /**
+     * The peer fetches the token of the member from its peer URLs.
+     *
+     * @param ready the response if one of the URLs leads to the member
+     */
     record Dialling(List<String> urls, ReplaceResponse ready) implements State {}
 
     /**
@@ -166,27 +154,24 @@ final class ReplacementMachine {
         return next;
     }
 
-    private @Nullable State transition(State state, Event event) {
-        if (state instanceof Confirming && event instanceof Confirmed confirmed) {
-            return confirmed(confirmed.view(), confirmed.alarms());
-        }
-        if (state instanceof Confirming && event instanceof Failed failed) {
-            return refuse(Kind.WAIT, Obstacle.NO_QUORUM.with(failed.error().message()));
-        }
-        if (state instanceof Dialling dialling && event instanceof Dialled dialled) {
-            return dialled.reached()
-                    ? new Answered(dialling.ready(), false)
-                    : refuse(Kind.WAIT, Obstacle.CANNOT_BE_DIALLED.with(String.join(",", dialling.urls())));
-        }
-        if (isProposing(state) && event instanceof Failed failed) {
-            return refuse(
-                    Kind.WAIT, Obstacle.PROPOSAL_FAILED.with(failed.error().message()));
-        }
-        return isProposing(state) && event instanceof Applied ? new Confirming() : null;
+    /** Returns null for a pair that cannot occur. */
+ private @Nullable State transition(State state, Event event) {
+        return switch (event) {
+            case Confirmed(Cluster.View view, List<AlarmType> alarms) when state instanceof Confirming -> confirmed(view, alarms);
+            case Failed(EtcdError error) when state instanceof Confirming -> refuse(Kind.WAIT, Obstacle.NO_QUORUM.with(error.message()));
+            case Dialled(boolean reached) when state instanceof Dialling(List<String> urls, ReplaceResponse ready) ->
+                reached ? new Answered(ready, false) : refuse(Kind.WAIT, Obstacle.CANNOT_BE_DIALLED.with(String.join(",", urls)));
+            case Applied _ when isProposing(state) -> new Confirming();
+            case Failed(EtcdError error) when isProposing(state) -> refuse(Kind.WAIT, Obstacle.PROPOSAL_FAILED.with(error.message()));
+            case Confirmed _, Dialled _, Applied _, Failed _ -> null;
+        };
     }
 
     private static boolean isProposing(State state) {
-        return state instanceof Removing || state instanceof Disarming || state instanceof Adding;
+        return switch (state) {
+            case Removing _, Disarming _, Adding _ -> true;
+            case Confirming _, Dialling _, Answered _ -> false;
+        };
     }
 
     private State confirmed(Cluster.View view, List<AlarmType> alarms) {

@@ -188,26 +188,20 @@ public final class Replacements {
         }
 
         void enter(State state) {
-            if (state instanceof Confirming) {
-                parts.reads()
-                        .await(Completion.of(
-                                index -> handle(
-                                        state,
-                                        new Confirmed(
-                                                parts.cluster().view(),
-                                                parts.alarms().apply(oldId))),
-                                error -> handle(state, new Failed(error))));
-            } else if (state instanceof Dialling dialling) {
-                dial(dialling, 0);
-            } else if (state instanceof Removing removing) {
-                remove(removing);
-            } else if (state instanceof Disarming disarming) {
-                disarm(disarming);
-            } else if (state instanceof Adding adding) {
-                add(adding);
-            } else {
-                answer((Answered) state);
+            switch (state) {
+                case Confirming confirming -> confirm(confirming);
+                case Dialling dialling -> dial(dialling, 0);
+                case Removing removing -> remove(removing);
+                case Disarming disarming -> disarm(disarming);
+                case Adding adding -> add(adding);
+                case Answered answered -> answer(answered);
             }
+        }
+
+        private void confirm(Confirming state) {
+            parts.reads().await(Completion.of(
+                    _ -> handle(state, new Confirmed(parts.cluster().view(), parts.alarms().apply(oldId))),
+                    error -> handle(state, new Failed(error))));
         }
 
         private void dial(Dialling state, int index) {

@@ -2,11 +2,6 @@ package dev.cairn.member.repair;
 
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.RemovedMemberException;
-import dev.cairn.member.api.StartException;
-import dev.cairn.member.corruption.Damage;
-import dev.cairn.member.history.DivergedException;
-import dev.cairn.member.identity.RefusedDirectoryException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.RepairRecord.Step;
@@ -26,7 +21,6 @@ import dev.cairn.member.repair.SupervisorEvent.Approved;
 import dev.cairn.member.repair.SupervisorEvent.Checked;
 import dev.cairn.member.repair.SupervisorEvent.Directory;
 import dev.cairn.member.repair.SupervisorEvent.Failed;
-import dev.cairn.member.repair.SupervisorEvent.Fault;
 import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
 import dev.cairn.member.repair.SupervisorEvent.ListChecked;
@@ -48,11 +42,15 @@ import dev.cairn.member.repair.SupervisorState.Retired;
 import dev.cairn.member.repair.SupervisorState.Running;
 import dev.cairn.member.repair.SupervisorState.Seeking;
 import dev.cairn.member.repair.SupervisorState.Serving;
+import dev.cairn.member.repair.SupervisorState.SettingAside;
+import dev.cairn.member.repair.SupervisorState.Starting;
 import dev.cairn.member.repair.SupervisorState.Stopped;
 import dev.cairn.member.repair.SupervisorState.Unpublished;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.store.SharedStore;
-import dev.cairn.raft.LostLogException;
 import dev.cairn.telemetry.metrics.RepairMetrics;
 import java.io.Closeable;
 import java.io.IOException;
@@ -165,23 +163,7 @@ public final class Supervisor implements Duty {
 
     /** Whether this failure of a running member may lead to a repair. If not, the member is certain to exit. */
     public static boolean mayRepair(ServerConfig config, Throwable failure) {
-        Fault fault = faultOf(failure);
-        return config.autoRepair() && fault != Fault.OTHER;
-    }
-
-    private static Fault faultOf(Throwable failure) {
-        if (Damage.cause(failure, LostLogException.class) != null) {
-            return Fault.LOST_LOG;
-        }
-        if (Damage.byChecksum(failure).isPresent()) {
-            return Fault.CHECKSUM;
-        }
-        DivergedException diverged = Damage.cause(failure, DivergedException.class);
-        if (diverged != null && !diverged.isForked()) {
-            return diverged.isOutvoted() ? Fault.OUTVOTED : Fault.DIVERGED;
-        }
-        boolean isNew = failure instanceof RefusedDirectoryException refused && refused.neverServed();
-        return isNew ? Fault.REFUSED_AS_NEW : Fault.OTHER;
+        return config.autoRepair() && StopReason.of(failure).mayBeRepaired();
     }
 
     /**
@@ -217,8 +199,10 @@ public final class Supervisor implements Duty {
     }
 
     private boolean isUnattached() {
-        SupervisorState now = state;
-        return now instanceof Seeking || now instanceof Checking || now instanceof Retired || now instanceof Copy;
+        return switch (state) {
+            case Seeking _, Checking _, Retired _, Copy _ -> true;
+            case Closed _, Starting _, Running _, Stopped _, SettingAside _, Ended _ -> false;
+        };
     }
 
     /** The answer to a {@link PresenceRound} during a pause; null if the member has none yet, or is about to start. */
@@ -257,19 +241,15 @@ public final class Supervisor implements Duty {
     }
 
     private @Nullable SupervisorEvent observe(long nowNanos) throws IOException {
-        if (state instanceof Closed) {
-            return load();
-        }
-        if (state instanceof Running) {
-            return observe(Objects.requireNonNull(run), nowNanos);
-        }
-        if (state instanceof Copy || isOver()) {
-            return null;
-        }
-        // A retired member joins with whatever files it then has, so a change of them does not concern it yet.
-        return state instanceof Retired || files.volume().equals(examined)
-                ? rounds.advance(nowNanos)
-                : new VolumeChanged();
+        return switch (state) {
+            case Closed _ -> load();
+            case Running _ -> observe(Objects.requireNonNull(run), nowNanos);
+            case Stopped _, Seeking _, Checking _ -> files.volume().equals(examined) ? rounds.advance(nowNanos) : new VolumeChanged();
+            // A retired member joins with whatever files it then has, so a change of them does not concern it yet.
+            case Retired _ -> rounds.advance(nowNanos);
+            // The actions that enter Starting and SettingAside also leave them.
+            case Starting _, SettingAside _, Copy _, Ended _ -> null;
+        };
     }
 
     private Loaded load() throws IOException {
@@ -298,8 +278,8 @@ public final class Supervisor implements Duty {
             }
         }
         if (failure != null || member.removed().isDone()) {
-            Fault fault = failure == null ? Fault.REMOVED : faultOf(failure);
-            return failed(fault, failure, member.used(), member.cluster().view().members());
+            StopReason reason = failure == null ? new StopReason.RemovedId() : StopReason.of(failure);
+ return failed(reason, failure, member.used(), member.cluster().view().members());
         }
         if (state instanceof Unpublished) {
             return member.published().isDone() ? new Published() : null;
@@ -311,14 +291,14 @@ public final class Supervisor implements Duty {
         return rounds.advance(nowNanos);
     }
 
-    private Failed failed(Fault fault, @Nullable Throwable failure, boolean used, List<Member> members)
+    private Failed failed(StopReason reason, @Nullable Throwable failure, boolean used, List<Member> members)
             throws IOException {
         // Examine the files only if a repair is possible. After any other fault, the disk is not touched again.
-        boolean examines = config.autoRepair() && fault != Fault.OTHER;
+        boolean examines = config.autoRepair() && reason.mayBeRepaired();
         Directory directory = examines
                 ? examine(used, members, files.moveRefusal())
                 : new Directory(journal.record(), "", false, used, members, null);
-        return new Failed(fault, failure, directory);
+        return new Failed(reason, failure, directory);
     }
 
     private Directory examine(boolean used, List<Member> members, @Nullable Refusal unfit) throws IOException {
@@ -425,40 +405,34 @@ public final class Supervisor implements Duty {
 
     private void perform(SupervisorAction action, long nowNanos)
             throws IOException, StartException, InterruptedException {
-        if (action instanceof Do simple) {
-            perform(simple, nowNanos);
-        } else if (action instanceof RecordMembers members) {
-            journal.recordMembers(Objects.requireNonNull(run).cluster(), members.keepsRequest());
-        } else if (action instanceof RecordRequest request) {
-            journal.recordRequest(request.record());
-        } else if (action instanceof RecordIdentity identity) {
-            journal.save(identity.record());
-        } else if (action instanceof RecordSuccessor successor) {
-            journal.recordSuccessor(successor.record());
-        } else if (action instanceof MoveFiles move) {
-            journal.moveFiles(move.deletable());
-            handle(new FilesMoved(), nowNanos);
-        } else if (action instanceof AskToJoin ask) {
-            rounds.followWith(roundOf(Repair.toJoin(config, ask.cluster(), transport())));
-        } else if (action instanceof Check check) {
-            rounds.start(() -> roundOf(check.check()), nowNanos);
-        } else if (action instanceof Retire retire) {
-            refusals.reportJoin(retire.refusal(), nowNanos);
-        } else if (action instanceof RefuseStart refused) {
-            throw new StartException(refused.refusal().text());
-        } else if (action instanceof Wait wait && isUnattached()) {
-            refusals.reportJoin(wait.refusal(), nowNanos);
-            rounds.repeatAt(nowNanos + SECOND);
-        } else if (action instanceof Wait wait) {
-            host.metrics().postponed.increment();
-            String damage = state instanceof Damaged damaged
-                    ? damaged.damage()
-                    : journal.record().reason().text();
-            refusals.report(wait.refusal(), damage, nowNanos);
-            rounds.repeatAt(nowNanos + SECOND);
-        } else {
-            LOG.warn("repair: impossible; {}", ((GiveUp) action).refusal());
+        switch (action) {
+            case Do simple -> perform(simple, nowNanos);
+            case RecordMembers(boolean keepsRequest) -> journal.recordMembers(Objects.requireNonNull(run).cluster(), keepsRequest);
+            case RecordRequest(RepairRecord record) -> journal.recordRequest(record);
+            case RecordIdentity(RepairRecord record) -> journal.save(record);
+            case RecordSuccessor(RepairRecord record) -> journal.recordSuccessor(record);
+            case MoveFiles(boolean deletable) -> {
+                journal.moveFiles(deletable);
+                handle(new FilesMoved(), nowNanos);
+            }
+            case AskToJoin(RepairRecord cluster) -> rounds.followWith(roundOf(Repair.toJoin(config, cluster, transport())));
+            case Check(CopyCheck check) -> rounds.start(() -> roundOf(check), nowNanos);
+            case Retire(Refusal refusal) -> refusals.reportJoin(refusal, nowNanos);
+            case RefuseStart(Refusal refusal) -> throw new StartException(refusal.text());
+            case Wait(Refusal refusal) -> postpone(refusal, nowNanos);
+            case GiveUp(Refusal refusal) -> LOG.warn("repair: impossible; {}", refusal);
         }
+    }
+
+    private void postpone(Refusal refusal, long nowNanos) {
+        if (isUnattached()) {
+            refusals.reportJoin(refusal, nowNanos);
+        } else {
+            host.metrics().postponed.increment();
+            String damage = state instanceof Damaged damaged ? damaged.damage() : journal.record().reason().text();
+            refusals.report(refusal, damage, nowNanos);
+        }
+        rounds.repeatAt(nowNanos + SECOND);
     }
 
     private void perform(Do action, long nowNanos) throws IOException, StartException, InterruptedException {
@@ -500,9 +474,10 @@ public final class Supervisor implements Duty {
     }
 
     private void skipStart(long nowNanos) throws IOException, StartException, InterruptedException {
-        StartException removed = new RemovedMemberException("the member has been removed from its cluster");
+        StopException removed = new StopException(new StopReason.RemovedId(), "the member has been removed from its cluster");
         // If the operator has deleted the files, the member is an empty one.
-        handle(failed(files.isBlank() ? Fault.NO_DATA : Fault.REMOVED, removed, true, List.of()), nowNanos);
+        StopReason reason = files.isBlank() ? new StopReason.NoData(List.of()) : removed.reason();
+ handle(failed(reason, removed, true, List.of()), nowNanos);
         if (isOver()) {
             throw removed;
         }
@@ -512,8 +487,9 @@ public final class Supervisor implements Duty {
         try {
             run = host.start();
         } catch (IOException | StartException | RuntimeException e) {
-            EmptiedDirectoryException emptied = Damage.cause(e, EmptiedDirectoryException.class);
-            handle(failed(faultOfStart(e), e, true, emptied == null ? List.of() : emptied.members()), nowNanos);
+            StopReason reason = reasonOfStart(e);
+ List<Member> members = reason instanceof StopReason.NoData empty ? empty.members() : List.of();
+ handle(failed(reason, e, true, members), nowNanos);
             if (isOver()) {
                 throw e;
             }
@@ -523,17 +499,11 @@ public final class Supervisor implements Duty {
         handle(new Started(), nowNanos);
     }
 
-    private Fault faultOfStart(Exception failure) throws IOException {
-        if (Damage.byChecksum(failure).isPresent()) {
-            return Fault.CHECKSUM;
-        }
-        if (Damage.cause(failure, RemovedMemberException.class) != null) {
-            return Fault.REMOVED;
-        }
-        // Once the cluster has removed an empty member at its request, its start can fail with various errors. So if it
+    private StopReason reasonOfStart(Exception failure) throws IOException {
+ StopReason reason = StopReason.of(failure);
+ // Once the cluster has removed an empty member at its request, its start can fail with various errors. So if it
         // has asked, look at the files instead of the error.
-        boolean isEmpty = Damage.cause(failure, EmptiedDirectoryException.class) != null
-                || (journal.record().step() == Step.ASKING && files.isEmpty());
-        return isEmpty ? Fault.NO_DATA : Fault.OTHER;
+        boolean isEmpty = !reason.mayBeRepaired() && journal.record().step() == Step.ASKING && files.isEmpty();
+ return isEmpty ? new StopReason.NoData(List.of()) : reason;
     }
 }

@@ -2,6 +2,7 @@ package dev.cairn.member.repair;
 
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.StopReason;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,7 @@ sealed interface SupervisorEvent {
      *
      * @param failure null if its peers have told the running member of its removal
      */
-    record Failed(Fault fault, @Nullable Throwable failure, Directory directory) implements SupervisorEvent {}
+    record Failed(StopReason reason, @Nullable Throwable failure, Directory directory) implements SupervisorEvent {}
 
     /** Every connected voter has passed the dry run of a member that serves. */
     record Approved(Directory directory) implements SupervisorEvent {}
@@ -77,30 +78,7 @@ sealed interface SupervisorEvent {
     /** The old files are in {@code set-aside}, and the record has the step JOINING. */
     record FilesMoved() implements SupervisorEvent {}
 
-    /** The kinds of failure that the machine distinguishes. */
-    enum Fault {
-        /** The log or the store fails its own checksums. */
-        CHECKSUM,
-        /** The directory has no data, and the cluster has run with this member or it has {@code --auto-join}. */
-        NO_DATA,
-        /** The directory has never served, and a peer knows the member by another one. */
-        REFUSED_AS_NEW,
-        /** A peer knows of entries that the member has acknowledged and that its log lacks. */
-        LOST_LOG,
-
-        /** The member has the log of the majority but other data, and nothing proves which is right. */
-        DIVERGED,
-
-        /** As {@link #DIVERGED}, but each member of the majority has reached its data by itself. */
-        OUTVOTED,
-        /** The member ID is removed. */
-        REMOVED,
-        /**
-         * Any failure that new files would not mend, or that only an operator can judge, such as a full disk, a missing
-         * log or a wrong flag.
-         */
-        OTHER
-    }
+    
 
     /**
      * The facts about the data directory that decide whether the member may stop for a repair.

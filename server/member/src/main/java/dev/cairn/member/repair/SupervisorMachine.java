@@ -1,7 +1,6 @@
 package dev.cairn.member.repair;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.corruption.Damage;
 import dev.cairn.member.identity.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.RepairReason.Cause;
@@ -17,9 +16,9 @@ import dev.cairn.member.repair.SupervisorAction.RecordSuccessor;
 import dev.cairn.member.repair.SupervisorAction.Retire;
 import dev.cairn.member.repair.SupervisorAction.Wait;
 import dev.cairn.member.repair.SupervisorEvent.Approved;
+import dev.cairn.member.repair.SupervisorEvent.Checked;
 import dev.cairn.member.repair.SupervisorEvent.Directory;
 import dev.cairn.member.repair.SupervisorEvent.Failed;
-import dev.cairn.member.repair.SupervisorEvent.Fault;
 import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
 import dev.cairn.member.repair.SupervisorEvent.ListChecked;
@@ -47,9 +46,18 @@ import dev.cairn.member.repair.SupervisorState.SettingAside;
 import dev.cairn.member.repair.SupervisorState.Starting;
 import dev.cairn.member.repair.SupervisorState.Stopped;
 import dev.cairn.member.repair.SupervisorState.Unpublished;
+import dev.cairn.member.stop.StopReason.Checksum;
+import dev.cairn.member.stop.StopReason.Diverged;
+import dev.cairn.member.stop.StopReason.Forked;
+import dev.cairn.member.stop.StopReason.Incomplete;
+import dev.cairn.member.stop.StopReason.LostLog;
+import dev.cairn.member.stop.StopReason.NoData;
+import dev.cairn.member.stop.StopReason.Other;
+import dev.cairn.member.stop.StopReason.RefusedDirectory;
+import dev.cairn.member.stop.StopReason.RemovedId;
+import dev.cairn.member.stop.StopReason.Superseded;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -57,53 +65,7 @@ import org.jspecify.annotations.Nullable;
  * Decides when a member starts, stops for a repair, and gives up its files. It is a function from a state and an event
  * to the next state and actions, without files, threads or a clock. {@link Supervisor} runs it. Immutable.
  *
- * <h2>Transitions</h2>
- *
- * A pair that is not listed cannot occur, and throws. Of the rows for one pair, the first that applies counts.
- *
- * <pre>
- * state         event          condition                                       next state
- * Closed        Loaded         the record has a new ID; --force-new-cluster    Ended
- *               Loaded         a crash has interrupted SettingAside            SettingAside
- *               Loaded                                                         Starting
- * Starting      Started                                                        Unpublished
- * Unpublished   Published      an earlier run has found damage                 Damaged
- *               Published                                                      Serving
- * Serving       Tick           the scrub has found damage; --auto-repair       Damaged
- *               Tick                                                           Serving
- * Damaged       Approved       the member may stop (below)                     Asking
- *               Approved, Tick, Refused, Identified, Replaced, Rejected        Damaged, which still serves and votes
- * Starting, Unpublished, Serving, Damaged
- *               Failed         no cause (below), or the member may not stop    Ended, as without --auto-repair
- *               Failed                                                         Asking
- * Asking        Refused        a peer has applied the removal of the ID        Removed
- *               Refused        the peers lack a quorum; it had started         Closed, at most once a second
- *               Refused        second or later refusal; patience is over       Closed
- *               Refused                                                        Asking
- * Removed       Refused                                                        Removed
- * Asking, Removed
- *               Identified                                                     the same, with the reported ID
- *               Replaced                                                       SettingAside
- *               Rejected                                                       Ended; the files stay in place
- *               VolumeChanged                                                  Closed
- * SettingAside  FilesMoved                                                     Closed; it then joins as a learner
- * </pre>
- *
- * With {@code --auto-join}, these rows come first. {@link JoinMachine} has the transitions from Seeking,
- * Checking and Retired.
- *
- * <pre>
- * Closed        Loaded         the record says that the member is removed      Starting, which fails at once
- *               Loaded         a sole voter whose list names other members     Checking
- * Starting      Failed         NO_DATA, or REMOVED without having asked        Seeking
- * Unpublished   Failed         REMOVED, with no cause for a repair             Seeking
- * Serving, Damaged
- *               Failed         REMOVED without having asked                    Retired
- * Asking, Removed
- *               Rejected                                                       Closed, and then Seeking
- * </pre>
- *
- * Rounds are a second apart. <em>Patience</em> is how long a member keeps asking before it tries its files again: 30 s
+ * <p>{@link #transition} is the table of transitions. Rounds are a second apart. <em>Patience</em> is how long a member keeps asking before it tries its files again: 30 s
  * after a failed start or a divergence, 5 s after a read of damaged data, and otherwise zero. After a crash, the
  * process begins in Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in
  * {@link SelfPromotion}.
@@ -119,28 +81,14 @@ import org.jspecify.annotations.Nullable;
  * and, unless the member still serves, the request to replace it. A round ends in Approved (the dry runs have passed),
  * Refused (a peer says WAIT, or none responds), Identified, Replaced (JOIN) or Rejected (the peers know no such
  * member). A WAIT also tells whether that peer has applied the removal. {@link SupervisorEvent} explains the other
- * events and the faults.
+ * events.
  *
  * <h2>Causes</h2>
  *
- * "Asked" means that {@code repair.json} has a request. A member that serves without damage drops the request a minute
- * after its start.
+ * {@link #causeOf} is the table of the causes for a repair. A member has <em>asked</em> if {@code repair.json} has a
+ * request. A member that serves without damage drops the request a minute after its start.
  *
- * <pre>
- * fault           condition                                         cause
- * CHECKSUM                                                          DAMAGED
- * NO_DATA                                                           EMPTY
- * REFUSED_AS_NEW  the store had no data at the start, or asked      NEW_AND_REFUSED
- * REMOVED         asked                                             that of the request
- * REMOVED         in Starting, Serving or Damaged                   none: an operator has removed the member
- * REMOVED, LOST_LOG  the files have served with directory IDs       OUTDATED
- * REMOVED, LOST_LOG  the store had no data at the start             NEW_AND_LEFT_BEHIND
- * OUTVOTED                                                          DIVERGED
- * DIVERGED        asked                                             that of the request
- * anything else, such as a full disk or a restored snapshot         none
- * </pre>
- *
- * A member <em>may stop</em> if it has {@code --auto-repair}, is not being forced, knows another member,
+ * <p>A member <em>may stop</em> if it has {@code --auto-repair}, is not being forced, knows another member,
  * and can rename its files. A member that still serves also needs room for a second store. For EMPTY and the two NEW
  * causes, a member also needs {@code --repair-empty-data-dir}, unless it has already asked. The reason is that a volume
  * that is not mounted looks like an empty directory. A member that was repaired onto the disk beneath the mount point
@@ -212,45 +160,51 @@ final class SupervisorMachine {
         return transition;
     }
 
-    private @Nullable Transition transition(SupervisorState state, SupervisorEvent event, long nowNanos) {
-        if (state instanceof Closed closed && event instanceof Loaded loaded) {
-            return loaded(closed, loaded, nowNanos);
-        }
-        if (state instanceof Starting starting && event instanceof Started) {
-            return to(new Unpublished(nowNanos, starting.damage()));
-        }
-        if ((state instanceof Starting || state instanceof Running) && event instanceof Failed failed) {
-            return failed(state, failed, nowNanos);
-        }
-        if (state instanceof Unpublished run && event instanceof Published) {
-            return run.damage() == null
-                    ? to(new Serving(run.startedNanos()), recordMembers(run.startedNanos(), nowNanos), Do.SERVE)
-                    : to(new Damaged(run.startedNanos(), run.damage()), new RecordMembers(true), Do.SERVE, Do.ASK);
-        }
-        if (state instanceof Serving run && event instanceof Tick tick) {
-            return tick.damage() == null || !settings.repairs()
-                    ? to(run, recordMembers(run.startedNanos(), nowNanos))
-                    : to(new Damaged(run.startedNanos(), tick.damage()), new RecordMembers(true), Do.ASK);
-        }
-        if (state instanceof Damaged damaged) {
-            return whileDamaged(damaged, event, nowNanos);
-        }
-        if (state instanceof Stopped stopped) {
-            return whileStopped(stopped, event, nowNanos);
-        }
-        if (state instanceof Checking checking) {
-            return JoinMachine.transition(checking, event, nowNanos);
-        }
-        if (state instanceof Seeking seeking) {
-            return JoinMachine.transition(seeking, event, nowNanos);
-        }
-        if (state instanceof Retired retired && event instanceof ListChecked checked) {
-            return JoinMachine.transition(retired, checked);
-        }
-        if (state instanceof SettingAside && event instanceof FilesMoved) {
-            return to(new Closed(null), Do.UNLOCK);
-        }
-        return null;
+    /** The first row that applies counts. Returns null for a pair that cannot occur. */
+    private @Nullable Transition transition(SupervisorState state, SupervisorEvent event, long now) {
+        record Pair(SupervisorState state, SupervisorEvent event) {}
+        return switch (new Pair(state, event)) {
+            case Pair(Closed closed, Loaded loaded) -> loaded(closed, loaded, now);
+            case Pair(Starting starting, Started _) -> to(new Unpublished(now, starting.damage()));
+            case Pair(Starting _, Failed failed) -> failed(state, failed, now);
+            case Pair(Running _, Failed failed) -> failed(state, failed, now);
+            case Pair(Unpublished(long started, String damage), Published _) when damage != null ->
+                to(new Damaged(started, damage), new RecordMembers(true), Do.SERVE, Do.ASK);
+            case Pair(Unpublished(long started, _), Published _) -> to(new Serving(started), recordMembers(started, now), Do.SERVE);
+            case Pair(Serving(long started), Tick(String damage)) when damage != null && settings.repairs() ->
+                to(new Damaged(started, damage), new RecordMembers(true), Do.ASK);
+            case Pair(Serving(long started), Tick _) -> to(state, recordMembers(started, now));
+
+            // A damaged member still serves and votes. It learns of changes of the membership through Raft alone.
+            case Pair(Damaged _, Tick _) -> to(state, new RecordMembers(true));
+            case Pair(Damaged damaged, Approved(Directory directory)) -> approved(damaged, directory, now);
+            case Pair(Damaged _, Refused refused) -> to(state, new Wait(refused.refusal()));
+            case Pair(Damaged _, Rejected(Refusal refusal)) -> to(state, new Wait(refusal));
+            case Pair(Damaged _, Identified _), Pair(Damaged _, Replaced _) -> to(state, new Wait(Obstacle.PEERS_DISAGREE.with()));
+
+            case Pair(Stopped stopped, Refused refused) -> refused(stopped, refused, now);
+            case Pair(Stopped stopped, Identified identified) -> identified(stopped, identified, now);
+            case Pair(Stopped stopped, Replaced replaced) -> replaced(stopped.request(), replaced);
+            case Pair(Stopped _, Rejected _) when settings.joins() -> to(new Closed(null), Do.RECORD_REMOVAL, Do.UNLOCK);
+            case Pair(Stopped _, Rejected(Refusal refusal)) -> to(new Ended(null), new GiveUp(refusal));
+            case Pair(SettingAside _, FilesMoved _), Pair(Stopped _, VolumeChanged _) -> to(new Closed(null), Do.UNLOCK);
+
+            // These states occur only with --auto-join.
+            case Pair(Checking checking, Checked checked) -> JoinMachine.checked(checking, checked.refusal(), now);
+            case Pair(Seeking seeking, RoundEnded ended) -> JoinMachine.roundEnded(seeking, ended.outcome(), now);
+            case Pair(Seeking _, Refused refused) -> to(state, new Wait(refused.refusal()));
+            case Pair(Seeking _, Rejected _) -> to(state, new Wait(Obstacle.NO_PEER_ADMITS.with()));
+            case Pair(Seeking seeking, Replaced added) -> JoinMachine.enter(seeking, added.identity(), added.members());
+            case Pair(Seeking seeking, Identified identified) -> JoinMachine.repair(seeking, identified, now);
+            case Pair(Seeking _, VolumeChanged _), Pair(Checking _, VolumeChanged _) -> to(new Closed(null), Do.UNLOCK);
+            case Pair(Retired _, ListChecked(boolean isListed)) when isListed -> to(new Closed(null), Do.UNLOCK);
+            case Pair(Retired _, ListChecked _) -> to(state, new Wait(Obstacle.RETIRED.with()));
+
+            // Each event is named, so that a new one does not compile. Supervisor.observe names each state.
+            case Pair(_, Loaded _), Pair(_, Started _), Pair(_, Published _), Pair(_, Tick _), Pair(_, Failed _),
+                    Pair(_, Approved _), Pair(_, Refused _), Pair(_, Identified _), Pair(_, Replaced _), Pair(_, Rejected _),
+                    Pair(_, VolumeChanged _), Pair(_, FilesMoved _), Pair(_, Checked _), Pair(_, RoundEnded _), Pair(_, ListChecked _) -> null;
+        };
     }
 
     private Transition loaded(Closed closed, Loaded loaded, long nowNanos) {
@@ -280,7 +234,7 @@ final class SupervisorMachine {
         if (unattached != null) {
             return unattached;
         }
-        RepairReason reason = settings.repairs() ? reason(state, failed) : null;
+        RepairReason reason = settings.repairs() ? causeOf(state, failed) : null;
         if (reason == null) {
             return to(new Ended(failed.failure()));
         }
@@ -297,22 +251,22 @@ final class SupervisorMachine {
         if (state instanceof Starting starting) {
             return stop(new Asking(request, starting.damage(), nowNanos + PATIENCE_AFTER_START_NANOS, null, false));
         }
-        boolean hasReadDamage = failed.fault() == Fault.CHECKSUM;
+        boolean hasReadDamage = failed.reason() instanceof Checksum;
         long reopenNanos = nowNanos + (hasReadDamage ? PATIENCE_AFTER_READ_NANOS : 0);
         String damage = hasReadDamage ? reason.text() : null;
         return stop(new Asking(request, damage, reopenNanos, ((Running) state).startedNanos(), false));
     }
 
-    /** Implements the rows of {@code --auto-join}. Returns null if the member may still belong to a cluster. */
+    /** A failure with {@code --auto-join}. Returns null if the member may still belong to a cluster. */
     private static @Nullable Transition withoutCluster(SupervisorState state, Failed failed, long nowNanos) {
         Directory directory = failed.directory();
-        boolean isRemoved = failed.fault() == Fault.REMOVED && !hasAsked(directory);
+        boolean isRemoved = failed.reason() instanceof RemovedId && !hasAsked(directory);
         if (isRemoved && (state instanceof Serving || state instanceof Damaged)) {
             return to(new Retired(), Do.STOP, Do.RECORD_REMOVAL, new Retire(Obstacle.RETIRED.with()), Do.ASK_LISTING);
         }
         // A learner that was removed before it had served has no directory IDs with which to ask for a repair.
         boolean seeks = state instanceof Starting
-                ? isRemoved || failed.fault() == Fault.NO_DATA
+                ? isRemoved || failed.reason() instanceof NoData
                 : isRemoved && leftBehind(directory) == null;
         if (!seeks) {
             return null;
@@ -324,25 +278,20 @@ final class SupervisorMachine {
         return to(seeking, Do.STOP, Do.ASK_PRESENCE);
     }
 
-    /** Implements the table "Causes" in the class comment. Returns null if there is no cause for a repair. */
-    private static @Nullable RepairReason reason(SupervisorState state, Failed failed) {
+    /** Returns null if there is no cause for a repair. */
+    private static @Nullable RepairReason causeOf(SupervisorState state, Failed failed) {
         Directory directory = failed.directory();
-        return switch (failed.fault()) {
-            case CHECKSUM ->
-                RepairReason.damage(Damage.byChecksum(Objects.requireNonNull(failed.failure()))
-                        .orElseThrow());
-            case NO_DATA -> Cause.EMPTY.reason();
-            case REFUSED_AS_NEW -> hasAsked(directory) || !directory.used() ? Cause.NEW_AND_REFUSED.reason() : null;
-            case REMOVED -> {
-                if (hasAsked(directory)) {
-                    yield directory.record().reason();
-                }
-                yield state instanceof Unpublished ? leftBehind(directory) : null;
-            }
-            case LOST_LOG -> leftBehind(directory);
-            case OUTVOTED -> Cause.DIVERGED.reason();
-            case DIVERGED -> hasAsked(directory) ? directory.record().reason() : null;
-            case OTHER -> null;
+        return switch (failed.reason()) {
+            case Checksum(String damage) -> RepairReason.damage(damage);
+            case NoData _ -> Cause.EMPTY.reason();
+            // If the store had data at the start, an operator has restored it.
+            case RefusedDirectory(boolean isNew) -> isNew && (hasAsked(directory) || !directory.used()) ? Cause.NEW_AND_REFUSED.reason() : null;
+            case Diverged(boolean isOutvoted) when isOutvoted -> Cause.DIVERGED.reason();
+            case Diverged _, RemovedId _ when hasAsked(directory) -> directory.record().reason();
+            // In any other state, an operator has removed the member.
+            case RemovedId _ -> state instanceof Unpublished ? leftBehind(directory) : null;
+            case LostLog _ -> state instanceof Running ? leftBehind(directory) : null;
+            case Diverged _, Forked _, Superseded _, Incomplete _, Other _ -> null;
         };
     }
 
@@ -385,49 +334,18 @@ final class SupervisorMachine {
         return to(next, Do.STOP, new RecordRequest(next.request().record()), Do.ASK);
     }
 
-    private @Nullable Transition whileDamaged(Damaged run, SupervisorEvent event, long nowNanos) {
-        if (event instanceof Tick) {
-            return to(run, new RecordMembers(true));
-        }
-        if (event instanceof Approved approved) {
-            RepairReason reason = RepairReason.damage(run.damage());
-            Refusal refusal = refusalToStop(reason, approved.directory());
-            Request request = request(reason, approved.directory());
-            return refusal != null
-                    ? to(run, new Wait(refusal))
-                    : stop(new Asking(request, run.damage(), nowNanos, run.startedNanos(), false));
-        }
-        if (event instanceof Refused refused) {
-            return to(run, new Wait(refused.refusal()));
-        }
-        if (event instanceof Rejected rejected) {
-            return to(run, new Wait(rejected.refusal()));
-        }
-        // A running member learns of membership changes through Raft, so it does not act on these responses.
-        boolean isNews = event instanceof Identified || event instanceof Replaced;
-        return isNews ? to(run, new Wait(Obstacle.PEERS_DISAGREE.with())) : null;
+    private Transition approved(Damaged run, Directory directory, long nowNanos) {
+        RepairReason reason = RepairReason.damage(run.damage());
+        Refusal refusal = refusalToStop(reason, directory);
+        return refusal != null
+                ? to(run, new Wait(refusal))
+                : stop(new Asking(request(reason, directory), run.damage(), nowNanos, run.startedNanos(), false));
     }
 
-    private @Nullable Transition whileStopped(Stopped stopped, SupervisorEvent event, long nowNanos) {
-        Request request = stopped.request();
-        if (event instanceof Refused refused) {
-            return refused(stopped, refused, nowNanos);
-        }
-        if (event instanceof Identified identified) {
-            return identified(stopped, identified, nowNanos);
-        }
-        if (event instanceof Replaced replaced) {
-            RepairRecord successor = new RepairRecord(
-                    Step.SETTING_ASIDE, request.record().reason(), replaced.identity(), replaced.members());
-            return to(
-                    new SettingAside(), new RecordSuccessor(successor), new MoveFiles(isDeletable(request, replaced)));
-        }
-        if (event instanceof Rejected rejected) {
-            return settings.joins()
-                    ? to(new Closed(null), Do.RECORD_REMOVAL, Do.UNLOCK)
-                    : to(new Ended(null), new GiveUp(rejected.refusal()));
-        }
-        return event instanceof VolumeChanged ? to(new Closed(null), Do.UNLOCK) : null;
+    private static Transition replaced(Request request, Replaced replaced) {
+        RepairRecord successor = new RepairRecord(
+                Step.SETTING_ASIDE, request.record().reason(), replaced.identity(), replaced.members());
+        return to(new SettingAside(), new RecordSuccessor(successor), new MoveFiles(isDeletable(request, replaced)));
     }
 
     private static Transition refused(Stopped stopped, Refused refused, long nowNanos) {
@@ -457,7 +375,7 @@ final class SupervisorMachine {
                 : refused(next, new Refused(Obstacle.PEERS_DISAGREE.with(), false), nowNanos);
         List<SupervisorAction> actions = new ArrayList<>(then.actions());
         if (!record.equals(before.record())) {
-            actions.add(0, new RecordIdentity(record));
+            actions.addFirst(new RecordIdentity(record));
         }
         return new Transition(then.next(), actions);
     }

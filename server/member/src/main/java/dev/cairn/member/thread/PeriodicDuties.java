@@ -7,6 +7,11 @@ public final class PeriodicDuties {
         int doWork(long nowNanos);
     }
 
+    /** Work whose failure ends the member. */
+    public interface Task {
+        void run() throws Exception;
+    }
+
     private PeriodicDuties() {}
 
     /** A duty that runs whenever its thread is woken, and at least once per interval. */
@@ -28,13 +33,13 @@ public final class PeriodicDuties {
     }
 
     /** A duty that runs once per interval and not in between, however often its thread is woken. */
-    public static Duty onlyEvery(long intervalNanos, long startNanos, Runnable work) {
+    public static Duty onlyEvery(long intervalNanos, long startNanos, Task work) {
         return new Duty() {
             private long next = startNanos + intervalNanos;
 
             @Override
-            public int doWork(long nowNanos) {
-                if (nowNanos - next < 0) {
+            public int doWork(long nowNanos) throws Exception {
+ if (nowNanos - next < 0) {
                     return 0;
                 }
                 next = nowNanos + intervalNanos;

@@ -9,7 +9,7 @@ import dev.cairn.auth.AuthInfo;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.testing.tls.KeyFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

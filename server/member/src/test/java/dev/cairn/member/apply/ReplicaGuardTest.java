@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.member.api.FakeStatus;
-import dev.cairn.member.api.StoppedReplicaException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Replica;
+import dev.cairn.member.stop.StopException;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.PutResponse;
 import java.io.IOException;
@@ -63,7 +63,7 @@ class ReplicaGuardTest {
     }
 
     @Test
-    void shouldStopWithoutAnAlarmIfTheVotersAcceptMore() {
+    void shouldStopWithoutAnAlarmIfTheVotersAcceptMore() throws Exception {
         assertThat(member.quota.hasRoomFor(put("k", "v"))).isTrue();
         assertThat(member.apply(put("k", "v"))).isInstanceOf(PutResponse.class);
         assertThat(member.noSpaceAlarmsProposed).isZero();
@@ -71,7 +71,7 @@ class ReplicaGuardTest {
     }
 
     @Test
-    void shouldGoOnIfTheVotersAreFullToo() {
+    void shouldGoOnIfTheVotersAreFullToo() throws Exception {
         member.apply(put("k", "v"));
         run(2);
         member.alarms.activate(Alarms.of(VOTER, AlarmType.NOSPACE_VALUE));
@@ -88,14 +88,14 @@ class ReplicaGuardTest {
     }
 
     @Test
-    void shouldGoOnIfVotersWithTheSameQuotaMayStillHaveRoom() {
+    void shouldGoOnIfVotersWithTheSameQuotaMayStillHaveRoom() throws Exception {
         member.bytesInUse = QUOTA_BYTES + QUOTA_BYTES / 10;
         member.apply(put("k", "v"));
         run(60);
     }
 
     @Test
-    void shouldWaitForACompactionThatIsStillInTheLog() {
+    void shouldWaitForACompactionThatIsStillInTheLog() throws Exception {
         caughtUp = false;
         member.apply(put("k", "v"));
         run(60);
@@ -108,7 +108,7 @@ class ReplicaGuardTest {
     }
 
     @Test
-    void shouldStopIfItsFileCannotShrink() {
+    void shouldStopIfItsFileCannotShrink() throws Exception {
         member.bytesInUse = 0;
         member.quota.fileTooLarge(true);
         member.apply(put("k", "v"));
@@ -117,19 +117,19 @@ class ReplicaGuardTest {
     }
 
     @Test
-    void shouldStopIfItCannotStoreSnapshots() {
+    void shouldStopIfItCannotStoreSnapshots() throws Exception {
         snapshotFailure = new IOException("no space left on device");
         assertStops("no space left on device");
     }
 
     @Test
-    void shouldStopIfItsDataDiffers() {
+    void shouldStopIfItsDataDiffers() throws Exception {
         guard.differs();
         assertStops("its keys differ");
     }
 
     @Test
-    void shouldRaiseTheAlarmAndGoOnAsAVoter() {
+    void shouldRaiseTheAlarmAndGoOnAsAVoter() throws Exception {
         cluster.add(new Member(SELF, List.of("http://127.0.0.1:2"), false, "", List.of()));
         snapshotFailure = new IOException("no space left on device");
         member.apply(put("k", "v"));
@@ -139,11 +139,11 @@ class ReplicaGuardTest {
 
     private void assertStops(String reason) {
         assertThatThrownBy(() -> run(6))
-                .isInstanceOf(StoppedReplicaException.class)
+                .isInstanceOf(StopException.class)
                 .hasMessageContaining(reason);
     }
 
-    private void run(int seconds) {
+    private void run(int seconds) throws StopException {
         for (int i = 0; i < seconds; i++) {
             nanos += Duration.ofSeconds(1).toNanos();
             replica.probe();

@@ -8,6 +8,8 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.PeerActivity;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -158,7 +160,7 @@ class HistoryGuardTest {
         exchange(one, two, three);
         assertThat(one.guard.failure())
                 .isInstanceOfSatisfying(
-                        DivergedException.class, e -> assertThat(e.isOutvoted()).isTrue())
+                        StopException.class, e -> assertThat(e.reason()).isEqualTo(new StopReason.Diverged(true)))
                 .hasMessageContaining("at log index 2, in alarms (table alarm). ");
         assertThat(two.guard.mustStop() || three.guard.mustStop()).isFalse();
         assertThat(two.hears(three)).isTrue();
@@ -174,7 +176,7 @@ class HistoryGuardTest {
         exchange(one, two, three);
         assertThat(one.guard.failure())
                 .isInstanceOfSatisfying(
-                        DivergedException.class, e -> assertThat(e.isOutvoted()).isFalse());
+                        StopException.class, e -> assertThat(e.reason()).isEqualTo(new StopReason.Diverged(false)));
     }
 
     @Test
@@ -239,7 +241,7 @@ class HistoryGuardTest {
         exchange(one, two, three);
         assertThat(three.guard.failure())
                 .isInstanceOfSatisfying(
-                        DivergedException.class, e -> assertThat(e.isForked()).isTrue())
+                        StopException.class, e -> assertThat(e.reason()).isEqualTo(new StopReason.Forked()))
                 .hasMessageContaining("only copy");
     }
 
@@ -306,8 +308,7 @@ class HistoryGuardTest {
         for (Node node : List.of(one, learner)) {
             assertThat(node.guard.failure())
                     .isInstanceOfSatisfying(
-                            DivergedException.class,
-                            e -> assertThat(e.isForked()).isTrue())
+                            StopException.class, e -> assertThat(e.reason()).isEqualTo(new StopReason.Forked()))
                     .hasMessageContaining("at log index 2");
         }
     }
@@ -387,7 +388,7 @@ class HistoryGuardTest {
         assertThat(duty.verify()).isNotDone();
         assertThatThrownBy(() -> duty.doWork(nanos + SECOND))
                 .isInstanceOfSatisfying(
-                        DivergedException.class, e -> assertThat(e.isOutvoted()).isFalse());
+                        StopException.class, e -> assertThat(e.reason()).isEqualTo(new StopReason.Diverged(false)));
     }
 
     @Test

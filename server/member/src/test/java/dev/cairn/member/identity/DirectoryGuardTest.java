@@ -11,6 +11,8 @@ import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,7 +62,7 @@ class DirectoryGuardTest {
 
         witness.work();
         assertThatThrownBy(emptied::work)
-                .isInstanceOf(RefusedDirectoryException.class)
+                .matches(failure -> reasonOf(failure) instanceof StopReason.RefusedDirectory)
                 .hasMessageContaining("etcdutl member replace");
         assertThat(emptied.inbox.isHeld()).isTrue();
         assertThat(emptied.guard.admits(new Node(3, "c").guard.introduction())).isFalse();
@@ -132,7 +134,7 @@ class DirectoryGuardTest {
         fresh.guard.published();
         fresh.work();
         fresh.guard.admits("2=b,1=f");
-        assertThatThrownBy(fresh::work).isInstanceOf(RefusedDirectoryException.class);
+        assertThatThrownBy(fresh::work).matches(failure -> reasonOf(failure) instanceof StopReason.RefusedDirectory);
     }
 
     @Test
@@ -284,8 +286,7 @@ class DirectoryGuardTest {
 
         assertThatThrownBy(node::work)
                 .isInstanceOfSatisfying(
-                        RefusedDirectoryException.class,
-                        refused -> assertThat(refused.neverServed()).isFalse());
+                        StopException.class, refused -> assertThat(refused.reason()).isEqualTo(new StopReason.RefusedDirectory(false)));
     }
 
     /** A member that is added replays the log, so it dials the former members before it serves. */
@@ -349,7 +350,7 @@ class DirectoryGuardTest {
     void shouldRefuseAnEmptiedMemberWhoseSettingsStillForce() throws Exception {
         Node emptied = new Node(1, "new", "--force-new-cluster");
         emptied.guard.admits("2=b,1=f");
-        assertThatThrownBy(emptied::work).isInstanceOf(RefusedDirectoryException.class);
+        assertThatThrownBy(emptied::work).matches(failure -> reasonOf(failure) instanceof StopReason.RefusedDirectory);
     }
 
     /** Member 2 has directory d0, and bootstrap d0 if it has served. */
@@ -380,14 +381,14 @@ class DirectoryGuardTest {
         assertThat(node.succession.standsDownFor(1, url(1), record)).isEqualTo(stands);
         assertThat(node.inbox.isHeld()).isEqualTo(stands);
         assertThat(node.guard.admits("3=c")).isEqualTo(!stands);
-        Class<?> expected = stands ? SupersededException.class : null;
-        assertThat(typeOf(catchThrowable(node::work))).isEqualTo(expected);
-        assertThat(typeOf(catchThrowable(() -> SupersededException.checkNotRecorded(root.resolve("b")))))
+        StopReason expected = stands ? new StopReason.Superseded() : null;
+        assertThat(reasonOf(catchThrowable(node::work))).isEqualTo(expected);
+        assertThat(reasonOf(catchThrowable(() -> StandDown.checkNotRecorded(root.resolve("b")))))
                 .isEqualTo(expected);
     }
 
-    private static @Nullable Class<?> typeOf(@Nullable Throwable failure) {
-        return failure == null ? null : failure.getClass();
+    private static @Nullable StopReason reasonOf(@Nullable Throwable failure) {
+        return failure == null ? null : StopReason.of(failure);
     }
 
     @Test
@@ -478,7 +479,7 @@ class DirectoryGuardTest {
                 .hasMessageContaining("the old one still has a quorum");
         assertThat(node.succession.mayServe()).isNotDone();
         assertThat(node.succession.superseded()).isEmpty();
-        assertThatThrownBy(() -> SupersededException.checkNotRecorded(root.resolve("a")))
+        assertThatThrownBy(() -> StandDown.checkNotRecorded(root.resolve("a")))
                 .hasMessageContaining("the old one still has a quorum");
     }
 

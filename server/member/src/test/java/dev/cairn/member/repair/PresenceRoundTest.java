@@ -4,11 +4,11 @@ import static dev.cairn.member.repair.FakeCluster.urls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.PresenceRound.Outcome;
 import dev.cairn.member.repair.PresenceRound.Verdict;
+import dev.cairn.member.stop.StartException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -13,7 +13,6 @@ import dev.cairn.member.repair.SupervisorEvent.Approved;
 import dev.cairn.member.repair.SupervisorEvent.Checked;
 import dev.cairn.member.repair.SupervisorEvent.Directory;
 import dev.cairn.member.repair.SupervisorEvent.Failed;
-import dev.cairn.member.repair.SupervisorEvent.Fault;
 import dev.cairn.member.repair.SupervisorEvent.FilesMoved;
 import dev.cairn.member.repair.SupervisorEvent.Identified;
 import dev.cairn.member.repair.SupervisorEvent.ListChecked;
@@ -43,7 +42,8 @@ import dev.cairn.member.repair.SupervisorState.SettingAside;
 import dev.cairn.member.repair.SupervisorState.Starting;
 import dev.cairn.member.repair.SupervisorState.Stopped;
 import dev.cairn.member.repair.SupervisorState.Unpublished;
-import dev.cairn.mvcc.DamagedStoreException;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.testing.Transitions;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -63,7 +63,11 @@ class SupervisorMachineTest {
             new FakeCluster(3).cluster.view().members();
     private static final CopyCheck CHECK =
             new CopyCheck(Objects.requireNonNull(DirectoryIds.parse(IDS)), List.of(), List.of());
-    private static final Throwable DAMAGE = new DamagedStoreException("a checksum");
+    private static final List<StopReason> REASONS = List.of(
+            new StopReason.Checksum("a checksum"), new StopReason.Incomplete("no log"), new StopReason.NoData(MEMBERS),
+            new StopReason.RefusedDirectory(true), new StopReason.RefusedDirectory(false), new StopReason.LostLog(),
+            new StopReason.Diverged(true), new StopReason.Diverged(false), new StopReason.Forked(), new StopReason.Superseded(),
+            new StopReason.RemovedId(), new StopReason.Other(Runbook.FULL_DISK));
 
     private static RepairRecord record(Step step, Cause cause) {
         return new RepairRecord(step, cause.reason(), SELF, MEMBERS);
@@ -111,7 +115,7 @@ class SupervisorMachineTest {
         events.addAll(List.of(new Checked(null), new ListChecked(true), new ListChecked(false)));
         events.addAll(List.of(new Started(), new Published(), new Tick(null), new Tick("a checksum")));
         for (Directory directory : directories()) {
-            Arrays.stream(Fault.values()).forEach(fault -> events.add(new Failed(fault, DAMAGE, directory)));
+            REASONS.forEach(reason -> events.add(new Failed(reason, null, directory)));
             events.add(new Approved(directory));
         }
         for (Obstacle obstacle : Obstacle.values()) {
@@ -243,11 +247,22 @@ class SupervisorMachineTest {
     @Test
     void shouldStopForADirectoryThatHasNeverServedOnlyIfItIsToldTo() {
         Directory fresh = new Directory(RepairRecord.NONE, "", false, false, MEMBERS, null);
-        for (Fault fault : List.of(Fault.NO_DATA, Fault.REFUSED_AS_NEW, Fault.LOST_LOG, Fault.REMOVED)) {
-            Failed failed = new Failed(fault, null, fresh);
+        for (StopReason reason : List.of(new StopReason.NoData(MEMBERS), new StopReason.RefusedDirectory(true), new StopReason.LostLog(), new StopReason.RemovedId())) {
+ Failed failed = new Failed(reason, null, fresh);
             assertThat(step(true, new Unpublished(0, null), failed).next()).isInstanceOf(Asking.class);
             assertThat(step(false, new Unpublished(0, null), failed).actions())
                     .containsExactly(new GiveUp(Obstacle.VOLUME_MAY_BE_MISSING.with()));
+        }
+    }
+
+    /** The supervisor examines the files only for these reasons, and the process exits at once for the others. */
+    @Test
+    void shouldAskForExactlyTheReasonsThatMayBeRepaired() {
+        for (StopReason reason : REASONS) {
+            boolean asks = directories().stream()
+                    .map(directory -> step(true, new Unpublished(0, null), new Failed(reason, null, directory)))
+                    .anyMatch(transition -> transition.next() instanceof Asking);
+            assertThat(asks).as("%s", reason).isEqualTo(reason.mayBeRepaired());
         }
     }
 

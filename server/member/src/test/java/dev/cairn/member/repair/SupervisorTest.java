@@ -6,14 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.DamagedMemberException;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Replaced;
 import dev.cairn.member.repair.RepairRecord.Step;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.raft.LostLogException;
 import dev.cairn.telemetry.metrics.Metrics;
@@ -51,7 +52,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     private long nowNanos;
 
     /** Thrown by each start on the old files. */
-    private @Nullable StartException startFailure = new DamagedMemberException("a checksum");
+    private @Nullable StartException startFailure = new StopException(new StopReason.Checksum("a checksum"));
 
     private @Nullable String scrubFinding;
     private Supervisor.@Nullable Run running;
@@ -261,7 +262,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
 
     @Test
     void shouldLeaveMissingFilesToAPerson() {
-        startFailure = DamagedMemberException.incomplete("no write-ahead log");
+        startFailure = new StopException(new StopReason.Incomplete("no write-ahead log"));
 
         assertThatThrownBy(() -> run(process(), 1)).isSameAs(startFailure);
         assertThat(directory.resolve("member/repair.json")).doesNotExist();
@@ -404,7 +405,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     @Test
     void shouldReplaceANewDirectoryOnlyAtItsOwnUrl() throws Exception {
         writeFiles("old", false);
-        startFailure = new EmptiedDirectoryException(fake.cluster.view().members());
+        startFailure = StopException.noData(fake.cluster.view().members());
         ownsUrl = false;
         Supervisor supervisor = run(process(), 30);
         assertThat(supervisor.waitingFor()).contains("do not lead to this process");
@@ -419,7 +420,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     void shouldNotTakeANewDirectoryForALostDiskUnlessItIsToldTo() throws Exception {
         repairsEmpty = false;
         writeFiles("old", false);
-        startFailure = new EmptiedDirectoryException(fake.cluster.view().members());
+        startFailure = StopException.noData(fake.cluster.view().members());
 
         assertThatThrownBy(() -> run(process(), 30)).isSameAs(startFailure);
         assertThat(asked).isEmpty();
@@ -504,7 +505,7 @@ class SupervisorTest implements Supervisor.Host, Repair.Transport {
     void shouldStopAskingWhenAVolumeIsMountedOverAnEmptyDirectory() throws Exception {
         writeFiles("new", false);
         Files.writeString(directory.resolve("log/directory-ids"), "served false\ndirectories 3=e\n");
-        startFailure = new EmptiedDirectoryException(fake.cluster.view().members());
+        startFailure = StopException.noData(fake.cluster.view().members());
         fake.quorum = false;
         Supervisor supervisor = run(process(), 30);
 

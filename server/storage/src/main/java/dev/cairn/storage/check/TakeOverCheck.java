@@ -4,7 +4,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.files.DiskReserve;
 import dev.cairn.files.RegularFiles;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.directory.EtcdDirectory;

@@ -1,11 +1,11 @@
 package dev.cairn.storage.directory;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.api.V2Entry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.raft.message.Entry;

@@ -2,11 +2,11 @@ package dev.cairn.storage.directory;
 
 import dev.cairn.files.Directories;
 import dev.cairn.member.api.EntryFields;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.V2StoreFormat;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.StoreOptions;

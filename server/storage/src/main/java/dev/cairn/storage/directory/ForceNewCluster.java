@@ -1,12 +1,12 @@
 package dev.cairn.storage.directory;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.ConfChangeType;

@@ -1,6 +1,6 @@
 package dev.cairn.storage.directory;
 
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.SnapshotMetadata;

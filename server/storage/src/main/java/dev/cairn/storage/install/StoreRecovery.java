@@ -4,8 +4,9 @@ import dev.cairn.bbolt.BoltException;
 import dev.cairn.files.Directories;
 import dev.cairn.files.RetiredFile;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.DamagedMemberException;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.StoreOptions;
@@ -190,13 +191,13 @@ public final class StoreRecovery {
     }
 
     /** The file was imported once when it arrived, so content that cannot be imported now has been damaged since. */
-    private void importReceived(Path database, SnapshotMetadata snapshot) throws IOException, DamagedMemberException {
+    private void importReceived(Path database, SnapshotMetadata snapshot) throws IOException, StopException {
         try {
             install(database, snapshot.index(), into -> DatabaseImport.run(database, into, files.load(snapshot)));
         } catch (IOException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             if (cause instanceof BoltException || cause instanceof InvalidContentException) {
-                throw new DamagedMemberException(GoErrors.text(e));
+                throw new StopException(new StopReason.Checksum(GoErrors.text(e)));
             }
             throw e;
         }

@@ -1,8 +1,8 @@
 package dev.cairn.storage.quorum;
 
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.StartException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;

@@ -1,7 +1,6 @@
 package dev.cairn.storage.recovery;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.DirectoryIdFile;
 import dev.cairn.member.identity.SupersededHistories;
 import dev.cairn.member.membership.Cluster;
@@ -9,6 +8,7 @@ import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.member.restore.RevisionRaise;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;
 import dev.cairn.storage.directory.BackupLink;

@@ -3,15 +3,16 @@ package dev.cairn.storage.recovery;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.api.DamagedMemberException;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.ForceMarker;
-import dev.cairn.member.identity.SupersededException;
+import dev.cairn.member.identity.StandDown;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
@@ -168,7 +169,7 @@ public final class Recovery {
      * @throws StartException when log and store do not belong together, or the member may not run
      */
     public RecoveredState restart(PeerReleases peers) throws IOException, StartException {
-        SupersededException.checkNotRecorded(wal);
+        StandDown.checkNotRecorded(wal);
         boolean forces = force.isDue();
         if (!forces && config.forceNewCluster()) {
             LOG.atWarn()
@@ -239,7 +240,7 @@ public final class Recovery {
         // A removed member hears that first, because the damage no longer matters.
         new StartRules(config).check(facts.log().identity(), facts.store().members());
         if (misfit != null) {
-            throw DamagedMemberException.incomplete(misfit.text());
+            throw new StopException(new StopReason.Incomplete(misfit.text()));
         }
     }
 

@@ -2,12 +2,13 @@ package dev.cairn.storage.recovery;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.RegularFiles;
-import dev.cairn.member.api.RemovedMemberException;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.identity.ForceMarker;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.member.version.LaxReleases;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.storage.directory.EtcdDirectory;
@@ -27,7 +28,7 @@ public record StartRules(ServerConfig config) {
     void check(MemberIdentity identity, Cluster.View members) throws StartException {
         if (members.removed().contains(identity.memberId())) {
             // Helm charts search the log for these two sentences of etcd.
-            throw new RemovedMemberException("the member has been permanently removed from the cluster; "
+            throw new StopException(new StopReason.RemovedId(), "the member has been permanently removed from the cluster; "
                     + "data-dir used by this member must be removed (member "
                     + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
         }

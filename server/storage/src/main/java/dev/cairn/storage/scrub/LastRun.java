@@ -4,9 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.cairn.files.RegularFiles;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.DamagedMemberException;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.mvcc.backend.lmdb.PageCheck;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -64,16 +65,16 @@ public final class LastRun {
     /**
      * Counts this process. Call it before the store is opened.
      *
-     * @throws DamagedMemberException when the pages of the store were checked and are damaged
+     * @throws StopException when the pages of the store were checked and are damaged
      */
-    public void begin() throws IOException, DamagedMemberException {
+    public void begin() throws IOException, StopException {
         Content before = read();
         int ends = before.runs();
         if (ends >= ENDS_BEFORE_CHECK) {
             LOG.info("checking the pages of the store, because the last processes have ended abruptly");
             Optional<String> damage = PageCheck.run(store);
             if (damage.isPresent()) {
-                throw new DamagedMemberException("the store in " + store + " is damaged: " + damage.get());
+                throw new StopException(new StopReason.Checksum("the store in " + store + " is damaged: " + damage.get()));
             }
             ends = 0;
         }
@@ -86,7 +87,7 @@ public final class LastRun {
      */
     public StartException missing(String what) {
         return read().log().equals(log)
-                ? DamagedMemberException.incomplete(what)
+                ? new StopException(new StopReason.Incomplete(what))
                 : new StartException(what + "; check --data-dir and --wal-dir, and if they are right, see "
                         + Runbook.REPLACE_A_MEMBER.link());
     }

@@ -1,11 +1,10 @@
 package dev.cairn.storage.scrub;
 
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.corruption.Damage;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.telemetry.metrics.ScrubMetrics;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -14,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps and reports the results of the passes. The scrub's thread writes them, and any thread reads them.
  *
- * <p>Damage that a pass finds has not hurt anybody yet, and the member may be needed for a quorum. So it is logged and
+ * <p>StopReason that a pass finds has not hurt anybody yet, and the member may be needed for a quorum. So it is logged and
  * shown in the metrics, and never ends the member.
  */
 final class ScrubFindings {
@@ -61,16 +60,16 @@ final class ScrubFindings {
     }
 
     void failed(Exception failure) {
-        Optional<String> found = Damage.in(failure);
-        if (found.isPresent()) {
-            damage = Damage.byChecksum(failure).orElse(null);
+        StopReason reason = StopReason.of(failure);
+        if (reason instanceof StopReason.BadFiles) {
+            damage = reason instanceof StopReason.Checksum(String text) ? text : null;
             metrics.damaged.set(1);
         } else {
             metrics.failing.set(1);
         }
         LOG.atError()
-                .setMessage(found.isPresent() ? "scrub found damage" : "scrub failed to read the files")
-                .addKeyValue("error", found.orElseGet(() -> GoErrors.text(failure)))
+                .setMessage(reason instanceof StopReason.BadFiles ? "scrub found damage" : "scrub failed to read the files")
+                .addKeyValue("error", reason instanceof StopReason.BadFiles found ? found.damage() : GoErrors.text(failure))
                 .addKeyValue("runbook", Runbook.DAMAGED_MEMBER.link())
                 .log();
     }

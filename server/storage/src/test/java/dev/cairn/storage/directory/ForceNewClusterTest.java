@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.StartException;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.ConfChangeType;

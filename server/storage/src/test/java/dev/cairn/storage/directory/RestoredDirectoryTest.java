@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SystemNames;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.install.V2Store;

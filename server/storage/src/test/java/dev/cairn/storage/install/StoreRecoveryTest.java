@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.fixtures.LogInMemory;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.StartException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.ConfChange;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.DamagedMemberException;
+import dev.cairn.member.stop.StopException;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
@@ -167,17 +167,17 @@ class ScrubTest {
 
     @Test
     void shouldTakeAMissingHalfForDamageOnlyWhereItWasBefore() throws Exception {
-        assertThat(lastRun.missing("no log")).isNotInstanceOf(DamagedMemberException.class);
+        assertThat(lastRun.missing("no log")).isNotInstanceOf(StopException.class);
         start(DAY).onStop();
         LastRun mistyped = new LastRun(member, member.resolveSibling("elsewhere"));
         mistyped.begin();
         assertThat(mistyped.missing("no log"))
-                .isNotInstanceOf(DamagedMemberException.class)
+                .isNotInstanceOf(StopException.class)
                 .hasMessageContaining("--wal-dir");
-        assertThat(lastRun.missing("no log")).isInstanceOf(DamagedMemberException.class);
+        assertThat(lastRun.missing("no log")).isInstanceOf(StopException.class);
     }
 
-    private Scrub start(Duration interval) throws IOException, DamagedMemberException {
+    private Scrub start(Duration interval) throws IOException, StopException {
         lastRun.begin();
         return new Scrub(interval, wal, store, lastRun, () -> {}, metrics, () -> now);
     }

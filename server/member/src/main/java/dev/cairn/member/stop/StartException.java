@@ -1,4 +1,4 @@
-package dev.cairn.member.api;
+package dev.cairn.member.stop;
 
 /** The server cannot start. The message tells the operator what is wrong and how to fix it. */
 public class StartException extends Exception {

@@ -1,4 +1,4 @@
-package dev.cairn.member.api;
+package dev.cairn.member.stop;
 
 import java.util.Locale;
 

@@ -1,29 +1,24 @@
 package dev.cairn.member.identity;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.Runbook;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import java.util.Collection;
 import java.util.stream.Collectors;
 
-/**
- * Other members know this member by another data directory, or belong to another bootstrap. This member must stop, and
- * can join them only under a new member ID.
- */
-public final class RefusedDirectoryException extends Exception {
-    private final boolean neverServed;
+/** The words with which a member stops if its peers refuse its directory. It can join them only under a new ID. */
+final class DirectoryRefusal {
+    private DirectoryRefusal() {}
 
-    RefusedDirectoryException(ServerConfig config, long memberId, Collection<Long> peers, boolean neverServed) {
-        super(message(config, MemberIdentity.hex(memberId), peers), null, true, false);
-        this.neverServed = neverServed;
+    static StopException byPeers(ServerConfig config, long memberId, Collection<Long> peers, boolean isNew) {
+        return new StopException(new StopReason.RefusedDirectory(isNew), message(config, MemberIdentity.hex(memberId), peers));
     }
 
-    /**
-     * For peers of another bootstrap. Either side may hold the data that is wanted, so only the operator can decide.
-     */
-    RefusedDirectoryException(ServerConfig config, DirectoryIds ours, Collection<Long> peersOfOtherBootstrap) {
-        super(foreignMessage(config, ours, peersOfOtherBootstrap), null, true, false);
-        this.neverServed = false;
+    /** Either side may hold the data that is wanted, so only the operator can decide. */
+    static StopException byOtherBootstrap(ServerConfig config, DirectoryIds ours, Collection<Long> peers) {
+        return new StopException(new StopReason.RefusedDirectory(false), foreignMessage(config, ours, peers));
     }
 
     private static String foreignMessage(ServerConfig config, DirectoryIds ours, Collection<Long> peers) {
@@ -51,11 +46,5 @@ public final class RefusedDirectoryException extends Exception {
                 + " See " + Runbook.REPLACE_A_MEMBER.link();
     }
 
-    /**
-     * Whether the directory is new or restored, and was refused before the end of its trial. False if the reason is
-     * another bootstrap.
-     */
-    public boolean neverServed() {
-        return neverServed;
-    }
+    
 }

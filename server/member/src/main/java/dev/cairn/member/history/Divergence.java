@@ -1,29 +1,27 @@
 package dev.cairn.member.history;
 
-import dev.cairn.member.api.Runbook;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import dev.cairn.proto.historypb.Position;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** This member differs from a majority of the voters, which agree with each other. It must stop. */
-public final class DivergedException extends Exception {
-    private static final long serialVersionUID = 1L;
+/** The words with which a member stops if it differs from a majority of the voters, which agree with each other. */
+final class Divergence {
+    private Divergence() {}
 
-    private final boolean forked;
-    private final boolean outvoted;
-
-    DivergedException(long localId, Position own, List<PeerHistory> majority) {
-        super(message(localId, own, majority), null, true, false);
-        forked = isForked(majority);
-        outvoted = !forked && majority.stream().allMatch(PeerHistory::isIndependentWitness);
+    static StopException fromMajority(long localId, Position own, List<PeerHistory> majority) {
+        StopReason reason = isForked(majority)
+                ? new StopReason.Forked()
+                : new StopReason.Diverged(majority.stream().allMatch(PeerHistory::isIndependentWitness));
+        return new StopException(reason, message(localId, own, majority));
     }
 
     /** For a leader that sends no reports. A majority has elected it. */
-    DivergedException(long localId, Position own, long leader, long index) {
-        super(message(localId, own, forkAt(index), "the leader is " + MemberIdentity.hex(leader)), null, true, false);
-        forked = true;
-        outvoted = false;
+    static StopException fromLeader(long localId, Position own, long leader, long index) {
+        return new StopException(new StopReason.Forked(), message(localId, own, forkAt(index), "the leader is " + MemberIdentity.hex(leader)));
     }
 
     private static String forkAt(long index) {
@@ -61,16 +59,5 @@ public final class DivergedException extends Exception {
                 + position.getIndex();
     }
 
-    /** Whether the member has applied other entries than the majority. Then only a person may replace it. */
-    public boolean isForked() {
-        return forked;
-    }
-
-    /**
-     * Whether each member of the majority has reached its state by itself, from a state that this member had too. If
-     * not, the majority may consist of copies of one wrong store, or this member may hold data from elsewhere.
-     */
-    public boolean isOutvoted() {
-        return outvoted;
-    }
+    
 }

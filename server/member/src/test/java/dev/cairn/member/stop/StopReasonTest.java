@@ -1,11 +1,8 @@
-package dev.cairn.member.corruption;
+package dev.cairn.member.stop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.cairn.member.api.DamagedMemberException;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StartException;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.StoreFailedException;
 import dev.cairn.mvcc.StoreOptions;
@@ -23,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class DamageTest {
+class StopReasonTest {
     private static final WalOptions SMALL =
             WalOptions.of(Runnable::run, WalListener.NONE).withSegmentBytes(4096);
 
@@ -36,12 +33,12 @@ class DamageTest {
         Files.writeString(directory.resolve("0000000000000000-0000000000000000.wal"), "not a log segment");
         for (Throwable cause : List.of(
                 new DamagedStoreException("a record"),
-                new DamagedMemberException("a gap"),
+                new StopException(new StopReason.Checksum("a gap")),
                 catchThrowable(() -> MvccStore.open(StoreOptions.lmdb(directory, 0))),
                 catchThrowable(() -> WalReader.validSnapshots(directory)))) {
             Throwable failure = new StartException("failed", new StoreFailedException(cause));
-            assertThat(Damage.in(failure)).as(cause.toString()).get().asString().doesNotContain("docs/");
-            assertThat(Damage.runbookFor(failure)).isEqualTo(Runbook.DAMAGED_MEMBER);
+            assertThat(StopReason.of(failure)).as(cause.toString()).isInstanceOfSatisfying(StopReason.BadFiles.class, files -> assertThat(files.damage()).doesNotContain("docs/"));
+            assertThat(StopReason.of(failure).runbook()).isEqualTo(Runbook.DAMAGED_MEMBER);
         }
     }
 
@@ -56,11 +53,11 @@ class DamageTest {
                     new BackendException("the store has format 9", null),
                     new StartException("membership: too many learner members in cluster"),
                     new OutOfMemoryError())) {
-                assertThat(Damage.in(failure)).as(failure.toString()).isEmpty();
-                assertThat(Damage.runbookFor(failure)).isEqualTo(Runbook.MEMBER_DOWN);
+                assertThat(StopReason.of(failure).mayBeRepaired()).as(failure.toString()).isFalse();
+                assertThat(StopReason.of(failure).runbook()).isEqualTo(Runbook.MEMBER_DOWN);
             }
         }
-        assertThat(Damage.runbookFor(new StartException("failed", new IOException("No space left on device"))))
+        assertThat(StopReason.of(new StartException("failed", new IOException("No space left on device"))).runbook())
                 .isEqualTo(Runbook.FULL_DISK);
     }
 }

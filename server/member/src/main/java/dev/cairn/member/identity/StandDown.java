@@ -1,8 +1,9 @@
 package dev.cairn.member.identity;
 
 import dev.cairn.files.RegularFiles;
-import dev.cairn.member.api.Runbook;
-import dev.cairn.member.api.StartException;
+import dev.cairn.member.stop.Runbook;
+import dev.cairn.member.stop.StopException;
+import dev.cairn.member.stop.StopReason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,11 +14,13 @@ import java.nio.file.Path;
  * beside its log has the reason, and keeps it from starting again even if the other side is then out of reach. Its data
  * may be the only copy of acknowledged writes, so it is never repaired.
  */
-public final class SupersededException extends StartException {
+public final class StandDown {
     private static final String FILE = "stood-down";
 
-    private SupersededException(String reason, Path file) {
-        super("this member stands down: " + reason + " To start it on these files, stop the other cluster and delete "
+    private StandDown() {}
+
+    private static StopException failure(String reason, Path file) {
+        return new StopException(new StopReason.Superseded(), "this member stands down: " + reason + " To start it on these files, stop the other cluster and delete "
                 + file + ". See docs/operate/restore.md#members-that-return");
     }
 
@@ -42,16 +45,16 @@ public final class SupersededException extends StartException {
     }
 
     /** Records the reason durably beside this log. */
-    static SupersededException record(Path log, String reason) throws IOException {
+    static StopException record(Path log, String reason) throws IOException {
         RegularFiles.replace(log.resolve(FILE), (reason + "\n").getBytes(StandardCharsets.UTF_8));
-        return new SupersededException(reason, log.resolve(FILE));
+        return failure(reason, log.resolve(FILE));
     }
 
-    /** @throws SupersededException if the member with this log has stood down */
-    public static void checkNotRecorded(Path log) throws IOException, SupersededException {
+    /** @throws StopException if the member with this log has stood down */
+    public static void checkNotRecorded(Path log) throws IOException, StopException {
         Path file = log.resolve(FILE);
         if (Files.exists(file)) {
-            throw new SupersededException(new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip(), file);
+            throw failure(new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip(), file);
         }
     }
 }
