@@ -9,7 +9,7 @@ import dev.cairn.raft.message.MessageType;
  * sends. The reader closes a stream on which nothing arrives within the read timeout; link heartbeats are sent three
  * times in that period.
  *
- * <p>Between Cairn members, its context may carry a {@link RaftHost#historyReport}. etcd ignores the context.
+ * <p>Between Cairn members, its context may carry a {@link Claims#report}. etcd ignores the context.
  */
 final class LinkHeartbeat {
     /** The heartbeat without a report. */

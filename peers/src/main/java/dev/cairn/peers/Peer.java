@@ -31,7 +31,11 @@ final class Peer {
             UrlPicker picker,
             PeerStatus status,
             RaftHost host,
-            PeerListener listener) {}
+            PeerListener listener) {
+        Claims claims() {
+            return host.admission().claims();
+        }
+    }
 
     private final Link link;
     private final UrlPicker probePicker;

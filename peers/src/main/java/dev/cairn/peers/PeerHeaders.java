@@ -22,19 +22,17 @@ final class PeerHeaders {
 
     private static final String QUOTA_RULES = "4";
 
-    /**
-     * The sender's {@link RaftHost#directoryIds}, in requests and in responses to those for streams. etcd ignores it.
-     */
+    /** {@link Claims#directoryIds}, in requests and in responses to those for streams. etcd ignores it. */
     static final String DIRECTORIES = "X-Cairn-Directories";
 
-    /** The sender's {@link RaftHost#superseded}, in responses to the requests of Cairn for streams. */
+    /** {@link Claims#superseded}, in responses to the requests of Cairn for streams. */
     static final String SUPERSEDES = "X-Cairn-Supersedes";
 
-    /** Present in the request for a stream if the sender {@link RaftHost#hasQuorum}. */
+    /** Present in the request for a stream if the sender {@link Claims#hasQuorum}. */
     static final String QUORUM = "X-Cairn-Quorum";
 
-    /** The sender's {@link RaftHost#historyReport} in base64, wherever {@link #DIRECTORIES} is. */
-    static final String HISTORY = "X-Cairn-History";
+    /** {@link Claims#report} in base64, wherever {@link #DIRECTORIES} is. */
+    static final String REPORT = "X-Cairn-History";
 
     static final String DIRECTORY_MISMATCH = "data directory ID mismatch";
     static final String INCOMPATIBLE_VERSION = "incompatible version";
@@ -46,8 +44,8 @@ final class PeerHeaders {
     private PeerHeaders() {}
 
     /** Adds the headers that identify the local member. */
-    static void introduce(HttpHeaders headers, PeerConfig config, RaftHost host) {
-        presentDirectories(headers, host);
+    static void introduce(HttpHeaders headers, PeerConfig config, Claims claims) {
+        presentDirectories(headers, claims);
         headers.set(FROM, Long.toHexString(config.localId()));
         headers.set(VERSION, PeerConfig.VERSION);
         headers.set(QUOTAS, QUOTA_RULES);
@@ -58,63 +56,45 @@ final class PeerHeaders {
         }
     }
 
-    static void presentDirectories(HttpHeaders headers, RaftHost host) {
-        String ids = host.directoryIds();
-        if (ids != null) {
-            headers.set(DIRECTORIES, ids);
+    static void presentDirectories(HttpHeaders headers, Claims claims) {
+        if (claims.directoryIds() != null) {
+            headers.set(DIRECTORIES, claims.directoryIds());
         }
-        ByteString report = host.historyReport();
-        if (!report.isEmpty()) {
-            headers.set(HISTORY, Base64.getEncoder().encodeToString(report.toByteArray()));
+        if (!claims.report().isEmpty()) {
+            headers.set(
+                    REPORT, Base64.getEncoder().encodeToString(claims.report().toByteArray()));
         }
     }
 
-    static void presentSuperseded(HttpHeaders headers, PeerConfig config, RaftHost host) {
-        String superseded = host.superseded();
-        if (!superseded.isEmpty()) {
-            headers.set(SUPERSEDES, superseded);
+    static void presentSuperseded(HttpHeaders headers, PeerConfig config, Claims claims) {
+        if (!claims.superseded().isEmpty()) {
+            headers.set(SUPERSEDES, claims.superseded());
             headers.set(PEER_URLS, String.join(",", config.localUrls()));
         }
     }
 
-    static void reportQuorum(HttpHeaders headers, RaftHost host) {
-        if (headers.contains(QUORUM)) {
-            host.calledByQuorum(memberId(headers.get(CLUSTER_ID)), headers.get(DIRECTORIES, ""));
-        }
+    static Introduction read(HttpHeaders headers) {
+        String urls = headers.get(PEER_URLS, "");
+        return new Introduction(
+                memberId(headers.get(CLUSTER_ID)),
+                memberId(headers.get(FROM)),
+                urls.isEmpty() ? List.of() : List.of(urls.split(",", -1)),
+                headers.get(VERSION, ABSENT_VERSION),
+                QUOTA_RULES.equals(headers.get(QUOTAS)),
+                new Claims(
+                        headers.get(DIRECTORIES),
+                        report(headers),
+                        headers.get(SUPERSEDES, ""),
+                        headers.contains(QUORUM)));
     }
 
-    /** What the sender of a response supersedes. A name may lead to another machine, so it must advertise the URL. */
-    static String supersededAt(PeerUrl url, HttpHeaders headers) {
-        boolean hasUrl = List.of(headers.get(PEER_URLS, "").split(",", -1)).contains(url.text());
-        return hasUrl ? headers.get(SUPERSEDES, "") : "";
-    }
-
-    /**
-     * Whether the host exchanges messages with the member of its cluster that has sent these headers. If so, the host
-     * gets that member's history report.
-     */
-    static boolean isAdmitted(HttpHeaders headers, RaftHost host) {
-        String ids = headers.get(DIRECTORIES);
-        if (ids != null && !host.admits(ids)) {
-            return false;
+    /** A malformed report counts as none. */
+    private static ByteString report(HttpHeaders headers) {
+        try {
+            return ByteString.copyFrom(Base64.getDecoder().decode(headers.get(REPORT, "")));
+        } catch (IllegalArgumentException _) {
+            return ByteString.EMPTY;
         }
-        String report = headers.get(HISTORY);
-        if (report != null) {
-            byte[] decoded;
-            try {
-                decoded = Base64.getDecoder().decode(report);
-            } catch (IllegalArgumentException e) {
-                return false;
-            }
-            host.receiveHistory(ByteString.copyFrom(decoded));
-        }
-        return true;
-    }
-
-    /** Whether the sender of these headers was removed, and not a member with its ID in another bootstrap. */
-    static boolean isFromRemovedMember(HttpHeaders headers, RaftHost host) {
-        String ids = headers.get(DIRECTORIES);
-        return host.isRemoved(memberId(headers.get(FROM))) && (ids == null || !host.isForeign(ids));
     }
 
     /** The reason, in etcd's words, for refusing a request; null if it can be served. */
@@ -128,15 +108,6 @@ final class PeerHeaders {
             return INCOMPATIBLE_VERSION;
         }
         return Long.toHexString(config.clusterId()).equals(headers.get(CLUSTER_ID)) ? null : CLUSTER_ID_MISMATCH;
-    }
-
-    /** Tells the host what a request shows of its sender. */
-    static void reportSender(long from, HttpHeaders headers, RaftHost host) {
-        host.reportServer(from, !QUOTA_RULES.equals(headers.get(QUOTAS)));
-    }
-
-    static void reportRelease(long from, HttpHeaders headers, RaftHost host) {
-        host.reportRelease(from, headers.get(VERSION, ABSENT_VERSION));
     }
 
     /** Parses a member id; returns zero, which is no member's id, if the text is invalid. */

@@ -198,7 +198,7 @@ public final class PeerTransport implements AutoCloseable {
         remotes.values().forEach(Pipeline::flush);
     }
 
-    /** Sends a {@link RaftHost#historyReport} to the peers that have a stream. The others get one with each request. */
+    /** Sends a {@link Claims#report} to the peers that have a stream. The others get one with each request. */
     public void sendReport(ByteString report) {
         Message heartbeat = LinkHeartbeat.carrying(report);
         peers.forEach(peer -> peer.beat(heartbeat));

@@ -112,7 +112,7 @@ final class Pipeline {
             return;
         }
         HttpHeaders headers = new DefaultHttpHeaders().set("Content-Type", "application/protobuf");
-        PeerHeaders.introduce(headers, link.config(), link.host());
+        PeerHeaders.introduce(headers, link.config(), link.claims());
         // A proposal that arrives twice is applied twice.
         boolean idempotent = message.type() != MessageType.PROP;
         connection.request(url, HttpMethod.POST, PATH, headers, body, idempotent, limit, result -> {

@@ -68,7 +68,7 @@ final class Prober {
         }
         PeerUrl url = picker.pick();
         HttpHeaders headers = new DefaultHttpHeaders();
-        PeerHeaders.introduce(headers, link.config(), link.host());
+        PeerHeaders.introduce(headers, link.config(), link.claims());
         long begun = System.nanoTime();
         Duration limit = link.config().readTimeout();
         connection.request(url, HttpMethod.GET, PATH, headers, Unpooled.EMPTY_BUFFER, true, limit, result -> {

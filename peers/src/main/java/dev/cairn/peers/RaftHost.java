@@ -1,9 +1,7 @@
 package dev.cairn.peers;
 
-import com.google.protobuf.ByteString;
 import dev.cairn.raft.message.Message;
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The member that uses the transport. All methods except {@link #receiveSnapshot} are called on event loops, or within
@@ -20,71 +18,11 @@ public interface RaftHost {
      */
     boolean process(Message message);
 
-    /** A member of this cluster has begun a request, which shows whether it runs etcd or Cairn. */
-    default void reportServer(long id, boolean isEtcd) {}
-
-    /** A peer has named its release, such as {@code 3.5.9}, before the messages of a stream or a request. */
-    default void reportRelease(long id, String release) {}
-
-    /** The IDs of the data directories that the local member knows, for its peers; null if it has none. */
-    default @Nullable String directoryIds() {
-        return null;
-    }
-
-    /**
-     * Whether messages may be exchanged with the member that presents these {@link #directoryIds}. Asked for each
-     * request and each stream before any of its messages is processed, except for members that present none, such as
-     * etcd.
-     */
-    default boolean admits(String directoryIds) {
-        return true;
-    }
-
-    /**
-     * Whether these {@link #directoryIds} are from another bootstrap of a cluster with the same ID. Changes nothing.
-     */
-    default boolean isForeign(String directoryIds) {
-        return false;
-    }
-
-    /** The clusters that a recovery has replaced by the local one, for the members that call it; may be empty. */
-    default String superseded() {
-        return "";
-    }
-
-    /** Whether the local member and the peers to which it is connected are a quorum. */
-    default boolean hasQuorum() {
-        return false;
-    }
-
-    /** A member that {@link #hasQuorum} has asked for a stream. It may be of any cluster. */
-    default void calledByQuorum(long clusterId, String directoryIds) {}
-
-    /** A member that has accepted a stream has presented this {@link #superseded} text. */
-    default void inherit(String superseded) {}
-
-    /**
-     * Reports each answer to the request for a stream, and returns whether the local member stands down.
-     *
-     * @param superseded what a process that has refused the request and advertises this URL supersedes; otherwise empty
-     */
-    default boolean standsDownFor(long id, String url, String superseded) {
-        return false;
-    }
+    /** Always the same object. */
+    Admission admission();
 
     /** Whether a member was permanently removed from the cluster. */
     boolean isRemoved(long id);
-
-    /** What the local member has applied, for its peers; empty if it has no such report. */
-    default ByteString historyReport() {
-        return ByteString.EMPTY;
-    }
-
-    /**
-     * Takes the {@link #historyReport} of an admitted member. Called for each request and each stream before any of its
-     * messages is processed, and for each {@link PeerTransport#sendReport}. etcd sends none.
-     */
-    default void receiveHistory(ByteString report) {}
 
     /** A message to a member could not be delivered. */
     void reportUnreachable(long id);

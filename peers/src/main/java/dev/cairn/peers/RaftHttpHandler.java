@@ -2,6 +2,7 @@ package dev.cairn.peers;
 
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.incident.Incident;
+import dev.cairn.peers.Admission.Verdict;
 import dev.cairn.raft.message.Message;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.threads.ThreadOwner;
@@ -31,7 +32,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
-import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -169,12 +170,12 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         withDirectories = false;
         withSuperseded = false;
         HttpHeaders headers = request.headers();
-        PeerHeaders.reportQuorum(headers, host);
         String incompatible = PeerHeaders.refusal(headers, config);
-        long from = PeerHeaders.memberId(headers.get(PeerHeaders.FROM));
-        // A member that was removed must be told so, whichever directory it has.
-        boolean ofCluster = incompatible == null && !PeerHeaders.isFromRemovedMember(headers, host);
-        boolean excluded = ofCluster && !PeerHeaders.isAdmitted(headers, host);
+        Introduction caller = PeerHeaders.read(headers);
+        Verdict verdict = PeerHeaders.INCOMPATIBLE_VERSION.equals(incompatible)
+                ? Verdict.OTHER_CLUSTER
+                : host.admission().judgeRequest(caller);
+        boolean ofCluster = verdict == Verdict.ADMITTED || verdict == Verdict.EXCLUDED;
         if (path.equals(Prober.PATH)) {
             body = new DiscardedBody(
                     ctx, 200, "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n", "text/plain; charset=utf-8");
@@ -212,33 +213,31 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             refuse(ctx, path, 412, incompatible);
             return;
         }
-        if (excluded) {
+        if (verdict == Verdict.EXCLUDED) {
             refuse(ctx, path, 412, PeerHeaders.DIRECTORY_MISMATCH);
             return;
         }
         if (!post) {
-            stream(ctx, path, headers);
+            stream(ctx, path, headers, caller);
             return;
         }
-        PeerHeaders.reportSender(from, headers, host);
-        if (transport.peer(from) != null) {
-            PeerHeaders.reportRelease(from, headers, host);
+        if (transport.peer(caller.memberId()) != null) {
+            host.admission().serves(caller.memberId(), caller);
         }
-        registerRemote(from, headers);
+        registerRemote(caller.memberId(), caller.peerUrls());
         body = path.equals(PIPELINE)
                 ? new PipelineBody(ctx)
                 : new SnapshotReceiver(
                         ctx, blocking, host, inboundFilter, listener, receiving, this::respondToSnapshot);
     }
 
-    private void registerRemote(long id, HttpHeaders headers) {
-        String urls = headers.get(PeerHeaders.PEER_URLS);
-        if (id != Message.NONE && urls != null && !urls.isEmpty() && !host.isRemoved(id)) {
-            transport.addRemote(id, Arrays.asList(urls.split(",", -1)));
+    private void registerRemote(long id, List<String> urls) {
+        if (id != Message.NONE && !urls.isEmpty() && !host.isRemoved(id)) {
+            transport.addRemote(id, urls);
         }
     }
 
-    private void stream(ChannelHandlerContext ctx, String path, HttpHeaders headers) {
+    private void stream(ChannelHandlerContext ctx, String path, HttpHeaders headers, Introduction caller) {
         int slash = path.lastIndexOf('/');
         StreamKind kind = StreamKind.ofDirectory(path.substring(0, slash));
         if (kind == null) {
@@ -264,7 +263,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         }
         Peer peer = transport.peer(from);
         if (peer == null) {
-            registerRemote(from, headers);
+            registerRemote(from, caller.peerUrls());
             LOG.atDebug()
                     .setMessage("failed to find remote peer in cluster")
                     .addKeyValue("local-member-id", Long.toHexString(config.localId()))
@@ -285,7 +284,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             return;
         }
         // Only now is the sender certain to be known as a member, and a stream may be its only request.
-        PeerHeaders.reportSender(from, headers, host);
+        host.admission().serves(from, caller);
         HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
         introduce(response);
         response.headers().set("Transfer-Encoding", "chunked");
@@ -386,10 +385,11 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
             response.headers().set(PeerHeaders.CLUSTER_ID, Long.toHexString(config.clusterId()));
         }
         if (withDirectories) {
-            PeerHeaders.presentDirectories(response.headers(), host);
+            PeerHeaders.presentDirectories(response.headers(), host.admission().claims());
         }
         if (withSuperseded) {
-            PeerHeaders.presentSuperseded(response.headers(), config, host);
+            PeerHeaders.presentSuperseded(
+                    response.headers(), config, host.admission().claims());
         }
         response.headers().set("Date", DATE.format(ZonedDateTime.now(ZoneOffset.UTC)));
     }

@@ -164,7 +164,7 @@ final class SnapshotSender {
             request.headers().set("Host", url.authority());
             request.headers().set("Content-Type", "application/octet-stream");
             request.headers().set("Transfer-Encoding", "chunked");
-            PeerHeaders.introduce(request.headers(), link.config(), link.host());
+            PeerHeaders.introduce(request.headers(), link.config(), link.claims());
             to.write(request);
             ByteBuf head = to.alloc().ioBuffer();
             MessageStreamFormat.write(message, head);

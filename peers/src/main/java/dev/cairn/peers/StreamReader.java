@@ -126,9 +126,10 @@ final class StreamReader {
         FullHttpRequest request = new DefaultFullHttpRequest(
                 HttpVersion.HTTP_1_1, HttpMethod.GET, kind.path(link.config().localId()), Unpooled.EMPTY_BUFFER);
         request.headers().set("Host", url.authority());
-        PeerHeaders.introduce(request.headers(), link.config(), link.host());
+        Claims claims = link.claims();
+        PeerHeaders.introduce(request.headers(), link.config(), claims);
         request.headers().set(PeerHeaders.TO, Long.toHexString(link.peer()));
-        if (link.host().hasQuorum()) {
+        if (claims.hasQuorum()) {
             request.headers().set(PeerHeaders.QUORUM, "true");
         }
         // The write ends after the TLS handshake, which has a time limit of its own.
@@ -244,14 +245,14 @@ final class StreamReader {
             if (stopped) {
                 return;
             }
-            // This comes first, because a forced cluster also says that the local member was removed.
-            String superseded = code == 200 ? "" : PeerHeaders.supersededAt(url, response.headers());
-            if (link.host().standsDownFor(link.peer(), url.text(), superseded)) {
+            Admission.Verdict verdict = link.host()
+                    .admission()
+                    .judgeResponse(link.peer(), url.text(), code == 200, PeerHeaders.read(response.headers()));
+            if (verdict == Admission.Verdict.STANDS_DOWN) {
                 fail(ctx, "the local member stands down");
                 return;
             }
-            // Also for a refusal, which may tell that the peer knows the local member by another directory.
-            if (!PeerHeaders.isAdmitted(response.headers(), link.host())) {
+            if (verdict != Admission.Verdict.ADMITTED) {
                 failure = PeerHeaders.DIRECTORY_MISMATCH;
                 if (code == 200) {
                     ctx.close();
@@ -261,8 +262,7 @@ final class StreamReader {
             if (code != 200) {
                 return;
             }
-            PeerHeaders.reportRelease(link.peer(), response.headers(), link.host());
-            link.host().inherit(response.headers().get(PeerHeaders.SUPERSEDES, ""));
+
             accumulator = new ReceiveBuffer(ctx.alloc());
             lost = false;
             everEstablished = true;
@@ -297,7 +297,7 @@ final class StreamReader {
                         // no later request would mark it active again, so their heartbeat does.
                         link.status().activate();
                         if (!message.context().isEmpty()) {
-                            link.host().receiveHistory(message.context());
+                            link.host().admission().receiveReport(message.context());
                         }
                     } else {
                         inboundFilter.deliver(message);

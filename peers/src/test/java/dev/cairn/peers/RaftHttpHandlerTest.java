@@ -123,8 +123,7 @@ class RaftHttpHandlerTest {
 
         DefaultHttpHeaders ofCairn = new DefaultHttpHeaders();
         ofCairn.set(PeerHeaders.QUOTAS, "4");
-        PeerHeaders.reportSender(KNOWN, ofCairn, member);
-        assertThat(member.runsEtcd).containsEntry(KNOWN, false);
+        assertThat(PeerHeaders.read(ofCairn).isCairn()).isTrue();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.cairn.peers;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.peers.Admission.Verdict;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.testing.Ports;
@@ -48,7 +49,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** A transport with its sockets, and a host that records all calls. Thread-safe. */
-final class TestMember implements RaftHost, PeerListener, AutoCloseable {
+final class TestMember implements RaftHost, Admission, PeerListener, AutoCloseable {
     static final long CLUSTER = 0xc1L;
 
     /** The commit index of messages that only test whether the streams work. */
@@ -108,6 +109,7 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
 
     final PeerTransport transport;
     final long id;
+    final long clusterId;
     final ThreadOwner threads = new ThreadOwner();
     private final ThreadFactory loopThreads = task -> threads.newThread("test-loop", task);
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, loopThreads, NioIoHandler.newFactory());
@@ -120,6 +122,7 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
 
     TestMember(long id, Options options) {
         this.id = id;
+        clusterId = options.config().clusterId();
         SslContext clientTls = options.clientTls();
         transport = new PeerTransport(
                 options.config(),
@@ -216,35 +219,48 @@ final class TestMember implements RaftHost, PeerListener, AutoCloseable {
     }
 
     @Override
-    public void reportServer(long id, boolean isEtcd) {
-        runsEtcd.put(id, isEtcd);
+    public Admission admission() {
+        return this;
     }
 
     @Override
-    public @Nullable String directoryIds() {
-        return directoryIds;
+    public Claims claims() {
+        return new Claims(directoryIds, report, "", false);
     }
 
     @Override
-    public boolean admits(String ids) {
-        presented.add(ids);
+    public Verdict judgeRequest(Introduction caller) {
+        if (caller.clusterId() != clusterId) {
+            return Verdict.OTHER_CLUSTER;
+        }
+        return isRemoved(caller.memberId()) && !foreign ? Verdict.REMOVED : judge(caller.claims());
+    }
+
+    @Override
+    public Verdict judgeResponse(long peer, String url, boolean isAccepted, Introduction callee) {
+        return judge(callee.claims());
+    }
+
+    private Verdict judge(Claims theirs) {
+        if (theirs.directoryIds() == null) {
+            return Verdict.ADMITTED;
+        }
+        presented.add(theirs.directoryIds());
         introductions.incrementAndGet();
-        return admitting;
+        if (!theirs.report().isEmpty()) {
+            reports.add(theirs.report());
+        }
+        return admitting ? Verdict.ADMITTED : Verdict.EXCLUDED;
     }
 
     @Override
-    public ByteString historyReport() {
-        return report;
+    public void serves(long peer, Introduction caller) {
+        runsEtcd.put(peer, !caller.isCairn());
     }
 
     @Override
-    public void receiveHistory(ByteString theirs) {
+    public void receiveReport(ByteString theirs) {
         reports.add(theirs);
-    }
-
-    @Override
-    public boolean isForeign(String ids) {
-        return foreign;
     }
 
     @Override

@@ -2,7 +2,7 @@ package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.history.PeerState;
+import dev.cairn.member.guard.PeerState;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.stop.Runbook;
@@ -304,7 +304,7 @@ final class HistoryRun {
     }
 
     private static void expectForkedPeers(SimMember machine, int expected) {
-        long forked = process(machine).history().peers().stream()
+        long forked = process(machine).divergence().peers().stream()
                 .filter(PeerState::forked)
                 .count();
         check(forked == expected, machine + " knows of " + forked + " forked peers instead of " + expected);
@@ -337,7 +337,9 @@ final class HistoryRun {
     private long awaitEnd(SimProcess process, long since) {
         await("the end of " + process.member(), () -> !process.isAlive());
         Throwable failure = process.failure.getNow(null);
-        check(StopReason.of(failure).runbook() == Runbook.DIFFERENT_DATA || failure instanceof LostLogException, "the end is " + failure);
+        check(
+                StopReason.of(failure).runbook() == Runbook.DIFFERENT_DATA || failure instanceof LostLogException,
+                "the end is " + failure);
         long took = scheduler.now() - since;
         check(took < STOP_NANOS, "the end has taken " + took + " ns");
         return took;

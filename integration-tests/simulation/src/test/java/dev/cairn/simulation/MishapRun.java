@@ -2,7 +2,7 @@ package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;

@@ -294,7 +294,9 @@ enum PlantedBugs {
     SERVED_DIRECTORY_REPLACED("less data", () -> new PlantedBug() {
         @Override
         Throwable onFailure(Throwable failure) {
-            return StopReason.of(failure) instanceof StopReason.RefusedDirectory ? new DamagedStoreException("refused") : failure;
+            return StopReason.of(failure) instanceof StopReason.RefusedDirectory
+                    ? new DamagedStoreException("refused")
+                    : failure;
         }
 
         @Override
@@ -322,7 +324,9 @@ enum PlantedBugs {
     PASSING_FAULT_IS_FINAL("fewer members serve", () -> new PlantedBug() {
         @Override
         Throwable onFailure(Throwable failure) {
-            return StopReason.of(failure) instanceof StopReason.Incomplete ? new DamagedStoreException("incomplete") : failure;
+            return StopReason.of(failure) instanceof StopReason.Incomplete
+                    ? new DamagedStoreException("incomplete")
+                    : failure;
         }
 
         @Override

@@ -3,8 +3,8 @@ package dev.cairn.simulation;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Completion;
-import dev.cairn.member.identity.DirectoryIdFile;
-import dev.cairn.member.identity.SupersededHistories;
+import dev.cairn.member.guard.DirectoryIdFile;
+import dev.cairn.member.guard.SupersededClusters;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.stop.StartException;
@@ -191,7 +191,7 @@ final class RecoveryRun {
         survivor.volume().replace(true);
         try (MvccStore store = original.openStore()) {
             survivor.storage().restore(store, new RestoredCluster(identity, List.of(self)));
-            SupersededHistories.NONE
+            SupersededClusters.NONE
                     .and(clusterId, DirectoryIdFile.storedIds(log(original)), world.initialMembers())
                     .storePending(log(survivor.storage()));
         } catch (IOException | StartException e) {

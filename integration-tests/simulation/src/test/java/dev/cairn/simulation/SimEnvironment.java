@@ -1,6 +1,5 @@
 package dev.cairn.simulation;
 
-import dev.cairn.auth.AuthStore;
 import dev.cairn.cluster.peer.ForwardedLeases;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberEnvironment;
@@ -10,7 +9,7 @@ import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
-import dev.cairn.member.history.HistoryGuard;
+import dev.cairn.member.guard.MessageFilter;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -152,8 +151,8 @@ final class SimEnvironment implements MemberEnvironment {
     }
 
     @Override
-    public Peers connect(Cluster members, RaftInbox messages, HistoryGuard history, AuthStore users) {
-        return new SimPeers(world, machine, process, messages, new SimReports(world, process, chance.split()));
+    public Peers connect(Cluster members, RaftInbox messages, MessageFilter filter) {
+        return new SimPeers(world, machine, process, messages, filter, new SimReports(world, process, chance.split()));
     }
 
     @Override

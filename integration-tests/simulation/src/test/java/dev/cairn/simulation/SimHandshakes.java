@@ -1,12 +1,16 @@
 package dev.cairn.simulation;
 
+import com.google.protobuf.ByteString;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.identity.DirectoryGuard;
-import dev.cairn.member.identity.DirectoryIdFile;
-import dev.cairn.member.identity.Succession;
+import dev.cairn.member.guard.DirectoryGuard;
+import dev.cairn.member.guard.DirectoryIdFile;
+import dev.cairn.member.guard.PeerAdmission;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.thread.Duty;
+import dev.cairn.peers.Admission.Verdict;
+import dev.cairn.peers.Claims;
+import dev.cairn.peers.Introduction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -16,17 +20,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Stands for the part of the peer transport in which members present their directory IDs to each other. The server's
- * own {@link DirectoryGuard} and {@link Succession} decide.
+ * Stands for the part of the peer transport in which members introduce themselves. The server's own
+ * {@link PeerAdmission} decides. {@link SimReports} carries the reports.
  */
 final class SimHandshakes {
     private static final long DIAL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(600);
+    private static final String RELEASE = "3.7.0";
 
     private final World world;
     private final SimScheduler scheduler;
     private final SimProcess process;
     private final SimMember machine;
     private final DirectoryGuard guard;
+    private final PeerAdmission admission;
 
     /** The members of the cluster that this one joins; see {@code PeerConnections.introduce}. */
     private final List<Member> introduced = new ArrayList<>();
@@ -52,6 +58,11 @@ final class SimHandshakes {
                 process.inbox,
                 wake,
                 this::afterSync);
+        admission = new PeerAdmission(
+                process.cluster,
+                guard,
+                process.core.replication().filter(),
+                member -> world.network().isConnected(machine.id(), member));
         // The start waits for its syncs.
         process.threads.pauseUntil(machine.disk().freeAt());
         remember(() -> {});
@@ -91,13 +102,22 @@ final class SimHandshakes {
         });
     }
 
-    boolean admits(long sender, String introduction) {
-        return !hasRemoved(sender, introduction) && guard.admits(world.bug().onIntroduction(introduction));
+    /** Whether the member takes a message or a report from this member of its cluster. */
+    boolean admits(long sender, String directoryIds) {
+        Claims claims = new Claims(world.bug().onIntroduction(directoryIds), ByteString.EMPTY, "", false);
+        Introduction caller = new Introduction(clusterId(), sender, List.of(), RELEASE, true, claims);
+        return admission.judgeRequest(caller) == Verdict.ADMITTED && !admission.isRemoved(sender);
     }
 
-    /** As in the peer transport, a member with that ID in another bootstrap was not removed. */
-    private boolean hasRemoved(long sender, String introduction) {
-        return process.cluster.view().removed().contains(sender) && !guard.isForeign(introduction);
+    private long clusterId() {
+        return process.cluster.identity().clusterId();
+    }
+
+    private Introduction headers(boolean withDirectory) {
+        Claims own = admission.claims();
+        String ids = withDirectory ? world.bug().onIntroduction(introduction()) : null;
+        Claims claims = new Claims(ids, ByteString.EMPTY, own.superseded(), own.hasQuorum());
+        return new Introduction(clusterId(), machine.id(), List.of(machine.url()), RELEASE, true, claims);
     }
 
     /** Stands for the requests that open streams, and for the probes. */
@@ -131,25 +151,13 @@ final class SimHandshakes {
                 && world.network().connects(machine.address(), peer.member().address());
     }
 
-    /** One request for a stream and its response, in the order of the transport. */
+    /** One request for a stream, and its response. */
     private void meet(SimHandshakes peer, String url) {
-        String introduction = introduction();
-        long clusterId = process.cluster.identity().clusterId();
-        Succession own = guard.succession();
-        Succession theirs = peer.guard.succession();
-        if (own.hasQuorum(member -> world.network().isConnected(machine.id(), member))) {
-            peer.guard.calledByQuorum(clusterId, introduction);
-        }
-        boolean isOfCluster = peer.process.cluster.identity().clusterId() == clusterId;
-        boolean isAccepted = isOfCluster && peer.admits(machine.id(), introduction);
-        String superseded = !isAccepted && peer.machine.url().equals(url) ? theirs.superseded() : "";
-        if (own.standsDownFor(memberAt(url), url, superseded) || !isOfCluster) {
-            return;
-        }
-        if (peer.hasRemoved(machine.id(), introduction)) {
+        Verdict theirs = peer.admission.judgeRequest(headers(true));
+        Introduction response = peer.headers(theirs == Verdict.ADMITTED || theirs == Verdict.EXCLUDED);
+        Verdict own = admission.judgeResponse(memberAt(url), url, theirs == Verdict.ADMITTED, response);
+        if (theirs == Verdict.REMOVED && own != Verdict.STANDS_DOWN) {
             machine.noticeRemoval(process);
-        } else if (admits(peer.machine.id(), peer.introduction()) && isAccepted) {
-            own.inherit(theirs.superseded());
         }
     }
 

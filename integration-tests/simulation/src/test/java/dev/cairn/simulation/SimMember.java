@@ -277,7 +277,7 @@ final class SimMember {
             return;
         }
         StopReason reason = StopReason.of(failure);
- boolean isRefused = reason instanceof StopReason.RefusedDirectory || reason instanceof StopReason.LostLog;
+        boolean isRefused = reason instanceof StopReason.RefusedDirectory || reason instanceof StopReason.LostLog;
         if (world.checked() && isRefused && volume.hasServed()) {
             throw new AssertionError("identity: " + this + " is refused, but has lost nothing");
         }
@@ -317,7 +317,7 @@ final class SimMember {
     void exit(Throwable failure) {
         if (volume.isRestored()
                 && failure instanceof StartException
- && StopReason.of(failure).runbook() != Runbook.DIFFERENT_DATA) {
+                && StopReason.of(failure).runbook() != Runbook.DIFFERENT_DATA) {
             scheduler.note(this + " is restored, and ends; the operator empties it: " + failure);
             volume.replace(true);
             return;

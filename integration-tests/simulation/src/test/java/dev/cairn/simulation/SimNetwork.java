@@ -1,6 +1,6 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.peers.MalformedMessageException;
 import dev.cairn.peers.MessageFormat;
 import dev.cairn.peers.SnapshotSource;

@@ -2,6 +2,7 @@ package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.MemberEnvironment;
+import dev.cairn.member.guard.MessageFilter;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -20,8 +21,16 @@ final class SimPeers implements MemberEnvironment.Peers {
     private final SimMember machine;
     private final OutgoingSnapshots snapshots;
     private final SimReports reports;
+    private final MessageFilter filter;
 
-    SimPeers(World world, SimMember machine, SimProcess process, RaftInbox inbox, SimReports reports) {
+    SimPeers(
+            World world,
+            SimMember machine,
+            SimProcess process,
+            RaftInbox inbox,
+            MessageFilter filter,
+            SimReports reports) {
+        this.filter = filter;
         this.reports = reports;
         this.world = world;
         this.machine = machine;
@@ -66,11 +75,6 @@ final class SimPeers implements MemberEnvironment.Peers {
     }
 
     @Override
-    public boolean runsCairn(long memberId) {
-        return true;
-    }
-
-    @Override
     public int activePeers() {
         return (int) others().filter(this::isActive).count();
     }
@@ -99,7 +103,7 @@ final class SimPeers implements MemberEnvironment.Peers {
 
     @Override
     public void connectTo(Cluster.View view) {
-        // Does nothing: every member that knows an address is answered, so the core has to cope with messages
-        // of removed members.
+        // Every member that knows an address is answered, so the core has to cope with messages of removed members.
+        view.members().forEach(member -> filter.reportServer(member.id(), true));
     }
 }

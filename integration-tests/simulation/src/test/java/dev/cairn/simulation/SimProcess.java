@@ -7,7 +7,7 @@ import dev.cairn.member.MemberCore;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.access.TokenProviders;
 import dev.cairn.member.apply.ApplyLoop;
-import dev.cairn.member.history.HistoryGuard;
+import dev.cairn.member.guard.DivergenceGuard;
 import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.RaftControl;
 import dev.cairn.member.loop.RaftInbox;
@@ -199,8 +199,8 @@ final class SimProcess {
         return Objects.requireNonNull(handshakes);
     }
 
-    HistoryGuard history() {
-        return core.replication().history();
+    DivergenceGuard divergence() {
+        return core.replication().divergence();
     }
 
     boolean isAlive() {

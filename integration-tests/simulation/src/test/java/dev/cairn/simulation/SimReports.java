@@ -1,8 +1,8 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.history.HistoryGuard;
-import dev.cairn.member.history.PeerState;
+import dev.cairn.member.guard.DivergenceGuard;
+import dev.cairn.member.guard.PeerState;
 import dev.cairn.member.membership.Member;
 import java.util.HashMap;
 import java.util.Map;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stands for the part of the peer transport that carries the history reports of one process. The server's own
- * {@link HistoryGuard} decides. Some reports arrive late, even after their sender or their receiver has restarted.
+ * {@link DivergenceGuard} decides. Some reports arrive late, even after their sender or their receiver has restarted.
  */
 final class SimReports {
     private static final long LATENCY_NANOS_MAX = 2_000_000;
@@ -39,7 +39,7 @@ final class SimReports {
         if (last == null || !last.receiver().isAlive() || world.scheduler().now() - last.at() > RECONNECT_NANOS) {
             deliver(
                     machineOf(process.cluster.view().member(member)),
-                    process.history().report());
+                    process.divergence().report());
         }
     }
 
@@ -66,16 +66,16 @@ final class SimReports {
             return;
         }
         latest.put(peer.cluster.localId(), new Delivery(peer, world.scheduler().now()));
-        peer.history().receive(report);
+        peer.divergence().receive(report);
         if (process.restored) {
             peer.restoredPeers.add(process.cluster.localId());
         }
-        for (PeerState state : peer.history().peers()) {
+        for (PeerState state : peer.divergence().peers()) {
             // Restored files really differ. A peer admits them if it has lost the directory IDs too.
             boolean hasCause = peer.restored || peer.restoredPeers.contains(state.member());
             if (world.checked() && state.differs() && !hasCause) {
                 throw new AssertionError("false alarm: " + machine + " at "
-                        + peer.history().own().position() + " finds " + state);
+                        + peer.divergence().own().position() + " finds " + state);
             }
         }
     }

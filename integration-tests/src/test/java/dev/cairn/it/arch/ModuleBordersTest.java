@@ -52,8 +52,8 @@ class ModuleBordersTest {
             telemetry: config
             transport: config http2
             console: transport
-            member: wal lease watch auth telemetry
-            storage: member bbolt peers
+            member: wal peers lease watch auth telemetry
+            storage: member bbolt
             admin: member
             backup: storage
             s3: backup

@@ -2,9 +2,14 @@ package dev.cairn.it.peers;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.dns.SharedLookups;
 import dev.cairn.dns.SystemNames;
+import dev.cairn.member.repair.PresenceRound.Verdict;
+import dev.cairn.peers.Admission;
+import dev.cairn.peers.Claims;
+import dev.cairn.peers.Introduction;
 import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerListener;
 import dev.cairn.peers.PeerNetwork;
@@ -67,7 +72,7 @@ import org.jspecify.annotations.Nullable;
  * A member that consists only of the Raft core, a log in memory and the peer transport. It votes, replicates and leads,
  * and records the keys of committed puts. The core is confined to one thread; the state that tests read is thread-safe.
  */
-final class RawMember implements RaftHost, AutoCloseable {
+final class RawMember implements RaftHost, Admission, AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(100);
     private static final byte[] VERSION =
             "{\"etcdserver\":\"3.7.5\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}".getBytes(UTF_8);
@@ -330,6 +335,32 @@ final class RawMember implements RaftHost, AutoCloseable {
             return false;
         }
     }
+
+    @Override
+    public Admission admission() {
+        return this;
+    }
+
+    @Override
+    public Claims claims() {
+        return Claims.NONE;
+    }
+
+    @Override
+    public Verdict judgeRequest(Introduction caller) {
+        return Verdict.ADMITTED;
+    }
+
+    @Override
+    public Verdict judgeResponse(long peer, String url, boolean isAccepted, Introduction callee) {
+        return Verdict.ADMITTED;
+    }
+
+    @Override
+    public void serves(long peer, Introduction caller) {}
+
+    @Override
+    public void receiveReport(ByteString report) {}
 
     @Override
     public boolean isRemoved(long id) {

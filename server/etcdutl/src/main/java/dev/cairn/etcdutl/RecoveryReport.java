@@ -3,7 +3,7 @@ package dev.cairn.etcdutl;
 import static java.util.stream.Collectors.joining;
 
 import dev.cairn.backup.archive.PointInTime;
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.stop.Runbook;

@@ -190,7 +190,7 @@ final class AdminExtension implements Extension {
     public List<Duty> duties(long nowNanos) {
         List<Duty> duties = new ArrayList<>(observer.duties(nowNanos));
         duties.add(PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork));
-        duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor));
+        duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor::run));
         duties.add(PeriodicDuties.onlyEvery(Trends.INTERVAL.toNanos(), nowNanos, this::sampleHost));
         return duties;
     }

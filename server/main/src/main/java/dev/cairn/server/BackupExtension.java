@@ -10,7 +10,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.apply.BackendQuota;
-import dev.cairn.member.identity.DirectoryGuard;
+import dev.cairn.member.guard.DirectoryGuard;
 import dev.cairn.member.thread.Duty;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.mvcc.store.SharedStore;

@@ -8,7 +8,7 @@ import dev.cairn.cluster.bootstrap.Bootstrap;
 import dev.cairn.cluster.bootstrap.BootstrapServices;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.guard.DirectoryIdFile;
 import dev.cairn.member.meter.StorageMeter;
 import dev.cairn.member.repair.Supervisor;
 import dev.cairn.member.stop.StartException;

@@ -1,9 +1,7 @@
 package dev.cairn.server;
 
-import dev.cairn.auth.AuthStore;
 import dev.cairn.backup.schedule.Timelines;
 import dev.cairn.cluster.peer.PeerHashClient;
-import dev.cairn.cluster.peer.PermissionFence;
 import dev.cairn.cluster.peer.SnapshotExchange;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.MemberEnvironment;
@@ -15,8 +13,8 @@ import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
-import dev.cairn.member.history.HistoryGuard;
-import dev.cairn.member.identity.DirectoryGuard;
+import dev.cairn.member.guard.DirectoryGuard;
+import dev.cairn.member.guard.MessageFilter;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
@@ -125,15 +123,13 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
     }
 
     @Override
-    public Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history, AuthStore users) {
+    public Peers connect(Cluster cluster, RaftInbox inbox, MessageFilter filter) {
         RecoveredState state = resources.state();
         var outgoing = new OutgoingSnapshots(state.identity(), state.store(), storeWork(), inbox::snapshotLost);
         return resources.peers.connect(
                 cluster,
                 inbox,
                 new SnapshotExchange(outgoing, receivedStores(), resources.config.skipsV2Check()),
-                state.store().quotas(),
-                new PermissionFence(() -> users.snapshot().hasRestrictedUser()),
                 new DirectoryGuard(
                         resources.config,
                         resources.files.directoryIds,
@@ -142,7 +138,7 @@ record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> c
                         inbox,
                         this::wakeHouse,
                         Runnable::run),
-                history);
+                filter);
     }
 
     @Override

@@ -120,7 +120,7 @@ final class V2Api implements Extension {
             // A leader that runs etcd knows nothing of v2. A replica writes nothing by itself.
             boolean standsIn = status.hasLeader()
                     && !replication.isReplica()
-                    && !replication.peers().runsCairn(status.leader());
+                    && !replication.filter().runsCairn(status.leader());
             return (status.isLeader() || standsIn) && keys.holdsAny(EXPIRING);
         } catch (KvException e) {
             // The revision was just compacted. The next call comes soon.

@@ -17,7 +17,7 @@ import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.api.Proposer;
 import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.apply.AuthApplier;
-import dev.cairn.member.history.HistoryGuard;
+import dev.cairn.member.guard.DivergenceGuard;
 import dev.cairn.member.thread.NanoClock;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.KeyRange;
@@ -119,7 +119,7 @@ public final class AccessControl {
         return users.snapshot().revision();
     }
 
-    AuthApplier applier(StoreWrites store, HistoryGuard history) {
+    AuthApplier applier(StoreWrites store, DivergenceGuard divergence) {
         // The apply loop cannot wait until keys are attached to their leases, so it attaches them first: every member
         // must decide alike on this entry and on those after it.
         return new AuthApplier(
@@ -127,7 +127,7 @@ public final class AccessControl {
                 authorizer(lessor, store::attachAll),
                 tokens,
                 store::currentRevision,
-                history::ruleOfUnmarkedGrant);
+                divergence::ruleOfUnmarkedGrant);
     }
 
     /** Removes expired tokens. A periodic duty. */

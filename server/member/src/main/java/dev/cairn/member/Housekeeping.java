@@ -12,7 +12,7 @@ import dev.cairn.member.compact.CompactionSchedule;
 import dev.cairn.member.corruption.CorruptionCheck;
 import dev.cairn.member.corruption.CorruptionDuty;
 import dev.cairn.member.corruption.LocalHashes;
-import dev.cairn.member.history.HistoryGuard;
+import dev.cairn.member.guard.DivergenceGuard;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Replica;
@@ -55,7 +55,7 @@ public final class Housekeeping implements AutoCloseable {
     private final ExecutorService checks;
     private final NanoClock clock;
     private final Cluster cluster;
-    private final HistoryGuard history;
+    private final DivergenceGuard divergence;
     private final BooleanSupplier isReplica;
 
     /** Null without {@code --replica}. */
@@ -90,7 +90,7 @@ public final class Housekeeping implements AutoCloseable {
                 this::raiseCorrupt);
         clock = environment.clock();
         cluster = replication.cluster();
-        history = replication.history();
+        divergence = replication.divergence();
         isReplica = replication::isReplica;
         Replica replica = replication.replica();
         guard = replica == null
@@ -177,7 +177,7 @@ public final class Housekeeping implements AutoCloseable {
         // since.
         AtomicBoolean isUnchecked = new AtomicBoolean(store.currentRevision() > 1);
         BooleanSupplier isDue =
-                () -> isUnchecked.get() && guard.hasCaughtUpSince(nowNanos) && !history.hasReportingVoter();
+                () -> isUnchecked.get() && guard.hasCaughtUpSince(nowNanos) && !divergence.hasReportingVoter();
         CorruptionDuty.Check once = () -> {
             isUnchecked.set(false);
             comparison.run();

@@ -5,8 +5,8 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.access.RootProposer;
 import dev.cairn.member.access.TokenProvider;
 import dev.cairn.member.corruption.PeerHashes;
-import dev.cairn.member.history.HistoryDuty;
-import dev.cairn.member.identity.ForceRearming;
+import dev.cairn.member.guard.ForceRearming;
+import dev.cairn.member.guard.ReportDuty;
 import dev.cairn.member.loop.ElectionTickAdvance;
 import dev.cairn.member.loop.LeaderChangeLog;
 import dev.cairn.member.loop.LoopLimits;
@@ -73,7 +73,7 @@ public final class MemberCore {
     private final Housekeeping housekeeping;
     private final Replacements replacements;
     private final SelfPromotion promotion;
-    private final HistoryDuty history;
+    private final ReportDuty reports;
     private final MemberPublisher publisher;
     private final LeaderChangeLog leaderLog;
     private final Runnable onLeader;
@@ -104,13 +104,13 @@ public final class MemberCore {
         leases = new MemberLeases(config, state.store(), users, replication, meter, environment);
         access = new AccessControl(
                 config, users, tokens, leases.lessor(), replication, memory.account(MemoryUse.USERS), clock);
-        history = historyDuty(environment);
+        reports = reportDuty(environment);
         // A new cluster has no version until its first leader has decided one.
         publisher = new MemberPublisher(
                 state.identity().clusterId(),
                 MemberPublisher.request(replication.memberId(), config),
                 replication.internalProposer(),
-                () -> versionDecided.thenCompose(decided -> history.verify()).thenRun(() -> published.complete(null)));
+                () -> versionDecided.thenCompose(decided -> reports.verify()).thenRun(() -> published.complete(null)));
         var neighbours = new StateMachine.Neighbours(replication, leases, access, publisher);
         stateMachine = new StateMachine(config, state, appliedIndex, neighbours, meter, environment);
         housekeeping = new Housekeeping(config, replication, stateMachine, environment);
@@ -141,18 +141,18 @@ public final class MemberCore {
 
         meter.bind(replication.status(), replication.proposals(), stateMachine.quota(), access::revision);
         meter.bind(state.store(), stateMachine.watches());
-        meter.bind(replication.history());
+        meter.bind(replication.divergence());
     }
 
-    private HistoryDuty historyDuty(MemberEnvironment environment) {
-        var parts = new HistoryDuty.Parts(
-                replication.history(),
+    private ReportDuty reportDuty(MemberEnvironment environment) {
+        var parts = new ReportDuty.Parts(
+                replication.filter(),
                 replication.cluster(),
                 replication.peers(),
                 replication.status()::hasHadLeader,
                 replication.peers()::sendReport,
                 environment::wakeHouse);
-        return new HistoryDuty(parts, Duration.ofMillis(config.electionTimeoutMillis()), clock.nanos());
+        return new ReportDuty(parts, Duration.ofMillis(config.electionTimeoutMillis()), clock.nanos());
     }
 
     private HashComparison comparison(MemberEnvironment environment) {
@@ -266,7 +266,7 @@ public final class MemberCore {
         long now = clock.nanos();
         List<Duty> duties = new ArrayList<>();
         duties.add(leases.role());
-        duties.add(history);
+        duties.add(reports);
         duties.add(PeriodicDuties.every(TOKENS_NANOS, now, access::doWork));
         duties.add(new ElectionTickAdvance(
                 replication.inbox(),
@@ -275,11 +275,11 @@ public final class MemberCore {
                 now));
         if (config.autoRepair() || promotion.isMarked()) {
             Runnable check = () -> promotion.check(published.isDone());
-            duties.add(PeriodicDuties.onlyEvery(SelfPromotion.CHECK_NANOS, now, check));
+            duties.add(PeriodicDuties.onlyEvery(SelfPromotion.CHECK_NANOS, now, check::run));
         }
         if (config.forceNewCluster()) {
-            duties.add(
-                    PeriodicDuties.onlyEvery(ForceRearming.CHECK_NANOS, now, new ForceRearming(config, walDirectory)));
+            duties.add(PeriodicDuties.onlyEvery(
+                    ForceRearming.CHECK_NANOS, now, new ForceRearming(config, walDirectory)::run));
         }
         duties.add(stateMachine.snapshots());
         Replica replica = replication.replica();
@@ -360,7 +360,7 @@ public final class MemberCore {
 
     private void onRole(RaftRole role, long leader, long term) {
         if (role == RaftRole.LEADER) {
-            replication.history().leads(term);
+            replication.filter().leads(term);
             // No other proposal has been given to the core in this term, so no write and no publication precedes it.
             raise.entry().filter(_ -> raft.acceptsProposals()).ifPresent(entry -> raft.propose(List.of(entry)));
             housekeeping.elected();

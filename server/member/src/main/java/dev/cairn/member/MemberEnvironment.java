@@ -1,14 +1,15 @@
 package dev.cairn.member;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.auth.AuthStore;
 import dev.cairn.lease.Lessor;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
-import dev.cairn.member.history.HistoryGuard;
+import dev.cairn.member.guard.DivergenceGuard;
+import dev.cairn.member.guard.MessageFilter;
+import dev.cairn.member.guard.PeerAdmission;
 import dev.cairn.member.loop.PeerSender;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
@@ -90,10 +91,9 @@ public interface MemberEnvironment extends Replacements.Host {
     Executor storeWork();
 
     /**
-     * Creates the connections to the other members. Called once. The guard must get a report of each Cairn member
-     * before any of its messages.
+     * Creates the connections to the other members, which a {@link PeerAdmission} with this filter guards. Called once.
      */
-    Peers connect(Cluster cluster, RaftInbox inbox, HistoryGuard history, AuthStore users);
+    Peers connect(Cluster cluster, RaftInbox inbox, MessageFilter filter);
 
     /** Creates the way to the leader's lessor, which may be this member's own. Called once. */
     LeaderLessor leaderLessor(Replication replication, Lessor lessor, LeaseRenewals renewals);
@@ -137,13 +137,10 @@ public interface MemberEnvironment extends Replacements.Host {
         @Nullable
         Member longestActive(List<Member> members);
 
-        /** Whether the latest request of that member has shown that it runs Cairn. Any thread. */
-        boolean runsCairn(long memberId);
-
         /** Connects to exactly the other members in this view from now on. Apply loop. */
         void connectTo(Cluster.View view);
 
-        /** Sends a {@link HistoryGuard#report} to the connected members. It may get lost. Any thread. */
+        /** Sends a {@link DivergenceGuard#report} to the connected members. It may get lost. Any thread. */
         void sendReport(ByteString report);
     }
 }

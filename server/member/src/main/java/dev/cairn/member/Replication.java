@@ -4,8 +4,9 @@ import dev.cairn.auth.AuthStore;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.member.api.Proposer;
-import dev.cairn.member.history.AppliedHistory;
-import dev.cairn.member.history.HistoryGuard;
+import dev.cairn.member.guard.AppliedStates;
+import dev.cairn.member.guard.DivergenceGuard;
+import dev.cairn.member.guard.MessageFilter;
 import dev.cairn.member.loop.LogLoop;
 import dev.cairn.member.loop.LogReader;
 import dev.cairn.member.loop.LoggedEntries;
@@ -47,7 +48,8 @@ public final class Replication {
     private final StatusBoard status;
     private final RequestIds ids;
     private final Duration requestTimeout;
-    private final HistoryGuard history;
+    private final DivergenceGuard divergence;
+    private final MessageFilter filter;
     private final RaftInbox inbox;
     private final LogReader logReader;
     private final LoggedEntries loggedEntries;
@@ -74,15 +76,20 @@ public final class Replication {
         status = new StatusBoard(cluster.localId(), appliedIndex, clock);
         ids = RequestIds.forStart(state.identity().memberId(), environment.wallClockMillis(), environment::randomBelow);
         LoopLimits limits = environment.limits().loops();
-        history = new HistoryGuard(
-                new AppliedHistory(state.store(), cluster, state.committedEntries()),
+        divergence = new DivergenceGuard(
+                new AppliedStates(state.store(), cluster, state.committedEntries()),
                 cluster,
                 state.raftStorage().lastIndex(),
-                state.hardState().term(),
                 clock,
                 environment::wakeHouse);
-        inbox = new RaftInbox(limits, environment::wakeRaft, environment::runRaft, history::incoming);
-        peers = environment.connect(cluster, inbox, history, users);
+        filter = new MessageFilter(
+                cluster,
+                divergence,
+                state.store().quotas(),
+                () -> users.snapshot().hasRestrictedUser(),
+                state.hardState().term());
+        inbox = new RaftInbox(limits, environment::wakeRaft, environment::runRaft, filter::incoming);
+        peers = environment.connect(cluster, inbox, filter);
         logReader = new LogReader(state.wal().entries(), environment::wakeLogReader, environment::wakeRaft);
         loggedEntries =
                 new LoggedEntries(state.raftStorage(), logReader, config.snapshotCatchupEntries(), limits, clock);
@@ -150,7 +157,7 @@ public final class Replication {
     /** Whether each other member has shown that it runs Cairn. */
     boolean allRunCairn() {
         return cluster.view().members().stream()
-                .allMatch(member -> member.id() == memberId() || peers.runsCairn(member.id()));
+                .allMatch(member -> member.id() == memberId() || filter.runsCairn(member.id()));
     }
 
     /**
@@ -160,20 +167,24 @@ public final class Replication {
     boolean mayCommitForThisBuild() {
         List<Member> voters = cluster.view().voters();
         long able = voters.stream()
-                .filter(voter -> voter.id() == memberId() || peers.runsCairn(voter.id()))
+                .filter(voter -> voter.id() == memberId() || filter.runsCairn(voter.id()))
                 .count();
-        return able > voters.size() / 2 && !history.hasPeerOfEarlierBuild();
+        return able > voters.size() / 2 && !divergence.hasPeerOfEarlierBuild();
     }
 
-    public HistoryGuard history() {
-        return history;
+    public DivergenceGuard divergence() {
+        return divergence;
     }
 
-    /** Sends those of the Raft loop's messages that the {@link #history} lets pass. */
+    public MessageFilter filter() {
+        return filter;
+    }
+
+    /** Sends those of the Raft loop's messages that the {@link #filter} lets pass. */
     void send(List<Message> messages) {
         List<Message> passed = new ArrayList<>(messages.size());
         for (Message wanted : messages) {
-            Message message = history.outgoing(wanted);
+            Message message = filter.outgoing(wanted);
             if (message != null) {
                 passed.add(message);
             } else if (wanted.type() == MessageType.SNAP) {

@@ -12,7 +12,7 @@ import dev.cairn.member.apply.QuotaNotice;
 import dev.cairn.member.apply.StoreAdmission;
 import dev.cairn.member.defragment.CompactionWaitLimit;
 import dev.cairn.member.defragment.FileLimit;
-import dev.cairn.member.history.AppliedHistory;
+import dev.cairn.member.guard.AppliedStates;
 import dev.cairn.member.lease.LeaseRole;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.snapshot.ReceivedStores;
@@ -101,7 +101,7 @@ public final class StateMachine {
         apply = new ApplyLoop(
                 applier(config, others, meter, environment),
                 appliedIndex,
-                replication.history().own()::applying,
+                replication.divergence().own()::applying,
                 environment.onApplied(entryListener(others, environment.receivedStores())),
                 replication.inbox()::applied,
                 installation(others, meter, environment),
@@ -117,7 +117,7 @@ public final class StateMachine {
                         replication.cluster(), config.maxLearners(), replication.control(), snapshots::force),
                 alarms,
                 quota,
-                others.access().applier(store, replication.history()),
+                others.access().applier(store, replication.divergence()),
                 replication.proposals()::settle,
                 admission::exceeded,
                 environment::leaseEnded,
@@ -129,9 +129,9 @@ public final class StateMachine {
 
     private ApplyLoop.EntryListener entryListener(Neighbours others, ReceivedStores received) {
         LeaseRole leases = others.leases().role();
-        AppliedHistory history = others.replication().history().own();
+        AppliedStates states = others.replication().divergence().own();
         return (index, term) -> {
-            history.applied(index, term);
+            states.applied(index, term);
             snapshots.onApplied(index, term);
             received.onApplied(index);
             leases.applied(term);

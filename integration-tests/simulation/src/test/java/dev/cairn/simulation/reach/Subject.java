@@ -27,7 +27,7 @@ record Subject(String module, String path) {
             new Subject("server/member", "member/api"),
             new Subject("server/member", "member/snapshot"),
             new Subject("server/member", "member/defragment"),
-            new Subject("server/member", "member/history"),
+            new Subject("server/member", "member/guard"),
             new Subject("server/storage", "storage/recovery"),
             new Subject("server/storage", "storage/install"),
             new Subject("server/storage", "storage/directory"));

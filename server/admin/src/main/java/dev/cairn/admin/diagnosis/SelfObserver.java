@@ -7,7 +7,7 @@ import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.apply.Alarms;
-import dev.cairn.member.history.PeerState;
+import dev.cairn.member.guard.PeerState;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.Roster;
 import dev.cairn.member.thread.Duty;
@@ -273,8 +273,8 @@ public final class SelfObserver {
 
     private void addData(Vitals.Builder vitals) {
         vitals.addData(
-                dataOf(replication.memberId(), replication.history().own().position()));
-        for (PeerState peer : replication.history().peers()) {
+                dataOf(replication.memberId(), replication.divergence().own().position()));
+        for (PeerState peer : replication.divergence().peers()) {
             vitals.addData(dataOf(peer.member(), peer.position())
                     .setDiffersIndex(peer.differenceIndex())
                     .setForked(peer.forked())

@@ -5,7 +5,7 @@ import dev.cairn.failpoint.FailPoint;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.defragment.Defragmentation;
-import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.guard.DirectoryIdFile;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;

@@ -2,11 +2,13 @@ package dev.cairn.cluster.peer;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.member.MemberEnvironment;
-import dev.cairn.member.history.HistoryGuard;
-import dev.cairn.member.identity.DirectoryGuard;
+import dev.cairn.member.guard.DirectoryGuard;
+import dev.cairn.member.guard.MessageFilter;
+import dev.cairn.member.guard.PeerAdmission;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
+import dev.cairn.peers.Admission;
 import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerListener;
 import dev.cairn.peers.PeerNetwork;
@@ -45,10 +47,9 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
     private final AtomicBoolean toldOfRemoval = new AtomicBoolean();
     private final AppendTraffic traffic;
     private final HeartbeatWatch heartbeats;
-    private final EntryFence fence;
-    private final PermissionFence permissions;
+    private final MessageFilter filter;
     private final DirectoryGuard directories;
-    private final HistoryGuard history;
+    private final PeerAdmission admission;
     private final PeerTransport transport;
     /** The URLs of each peer in the transport. Confined to {@link #connectTo}. */
     private final Map<Long, List<String>> known = new HashMap<>();
@@ -68,14 +69,11 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             PeerListener listener,
             AppendTraffic traffic,
             HeartbeatWatch heartbeats,
-            EntryFence fence,
-            PermissionFence permissions,
             DirectoryGuard directories,
-            HistoryGuard history,
+            MessageFilter filter,
             Runnable onRemoved) {
-        this.history = history;
-        this.fence = fence;
-        this.permissions = permissions;
+        this.filter = filter;
+        this.admission = new PeerAdmission(cluster, directories, filter, this::isActive);
         this.directories = directories;
         this.cluster = cluster;
         this.inbox = inbox;
@@ -151,13 +149,8 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         heartbeats.sending(all, now);
         traffic.sending(all, now);
         List<Message> plain = new ArrayList<>(all.size());
-        for (Message wanted : all) {
-            Message message = permissions.excludes(wanted.to()) ? null : fence.outgoing(wanted);
-            if (message == null) {
-                if (wanted.type() == MessageType.SNAP) {
-                    inbox.snapshotLost(wanted.to());
-                }
-            } else if (message.type() == MessageType.SNAP) {
+        for (Message message : all) {
+            if (message.type() == MessageType.SNAP) {
                 snapshots.outgoing().send(message, this::sendSnapshot);
             } else {
                 plain.add(message);
@@ -177,10 +170,10 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         return snapshots.outgoing();
     }
 
-    /** Asks the fence again, because a quota may have been set before the snapshot's content was fixed. */
+    /** Asks the filter again, because a quota may have been set before the snapshot's content was fixed. */
     private void sendSnapshot(SnapshotSource snapshot) {
         long member = snapshot.message().to();
-        if (fence.allowsSnapshot(member)) {
+        if (filter.allowsSnapshot(member)) {
             transport.sendSnapshot(snapshot);
         } else {
             snapshot.release(false);
@@ -188,14 +181,9 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         }
     }
 
-    @Override
-    public boolean runsCairn(long memberId) {
-        return fence.runsCairn(memberId);
-    }
-
     /** Whether the member is connected, and enforces quotas. */
     public boolean enforcesQuotas(long memberId) {
-        return fence.runsCairn(memberId) && isActive(memberId);
+        return filter.runsCairn(memberId) && isActive(memberId);
     }
 
     List<String> advertisedUrls(long memberId) {
@@ -242,83 +230,18 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         @Override
         public boolean process(Message message) {
             traffic.received(message, System.nanoTime());
-            // A learner's transport passes on the messages of removed members; see isRemoved.
-            return !fence.excludes(message.from())
-                    && !permissions.excludes(message.from())
-                    && !cluster.view().removed().contains(message.from())
-                    && inbox.deliver(message);
+            // A learner's transport passes on the messages of removed members.
+            return !admission.isRemoved(message.from()) && inbox.deliver(message);
         }
 
         @Override
-        public void reportServer(long id, boolean isEtcd) {
-            fence.report(id, isEtcd);
-        }
-
-        @Override
-        public void reportRelease(long id, String release) {
-            permissions.report(id, release);
-        }
-
-        @Override
-        public String directoryIds() {
-            return directories.introduction();
-        }
-
-        @Override
-        public boolean admits(String directoryIds) {
-            return directories.admits(directoryIds);
-        }
-
-        @Override
-        public boolean isForeign(String directoryIds) {
-            return directories.isForeign(directoryIds);
-        }
-
-        @Override
-        public String superseded() {
-            // A learner that has outlived its voters speaks for no cluster.
-            return isLearner() && !hasQuorum() ? "" : directories.succession().superseded();
-        }
-
-        @Override
-        public boolean hasQuorum() {
-            return directories.succession().hasQuorum(PeerConnections.this::isActive);
-        }
-
-        @Override
-        public void calledByQuorum(long clusterId, String directoryIds) {
-            directories.calledByQuorum(clusterId, directoryIds);
-        }
-
-        @Override
-        public void inherit(String superseded) {
-            directories.succession().inherit(superseded);
-        }
-
-        @Override
-        public boolean standsDownFor(long id, String url, String superseded) {
-            return directories.succession().standsDownFor(id, url, superseded);
-        }
-
-        /** A member that hears of its removal stops for good. Only voters tell it, because they may have gone back. */
-        @Override
-        public boolean isRemoved(long id) {
-            return cluster.view().removed().contains(id) && !isLearner();
-        }
-
-        private boolean isLearner() {
-            Member self = cluster.view().member(cluster.localId());
-            return self != null && self.learner();
+        public Admission admission() {
+            return admission;
         }
 
         @Override
-        public ByteString historyReport() {
-            return history.report();
-        }
-
-        @Override
-        public void receiveHistory(ByteString report) {
-            history.receive(report);
+        public boolean isRemoved(long id) {
+            return admission.reportsAsRemoved(id);
         }
 
         @Override

@@ -8,14 +8,13 @@ import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.Replication;
 import dev.cairn.member.api.LeaderLessor;
 import dev.cairn.member.api.LeaseRenewals;
-import dev.cairn.member.history.HistoryGuard;
-import dev.cairn.member.identity.DirectoryGuard;
+import dev.cairn.member.guard.DirectoryGuard;
+import dev.cairn.member.guard.MessageFilter;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.meter.QueueMetrics;
-import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerConfig;
 import dev.cairn.peers.PeerNetwork;
@@ -155,10 +154,8 @@ public final class PeerLinks implements AutoCloseable {
             Cluster cluster,
             RaftInbox inbox,
             SnapshotExchange snapshots,
-            PrefixQuotas quotas,
-            PermissionFence permissions,
             DirectoryGuard directories,
-            HistoryGuard history) {
+            MessageFilter filter) {
         long self = cluster.localId();
         PeerConfig peerConfig = new PeerConfig(
                 self,
@@ -177,10 +174,8 @@ public final class PeerLinks implements AutoCloseable {
                 new PeerMeter(metrics.network, metrics.disk.backendSnapshotDurationSeconds, self),
                 traffic,
                 new HeartbeatWatch(config.heartbeatIntervalMillis(), metrics.server.heartbeatSendFailuresTotal),
-                new EntryFence(cluster, quotas, history.own()::lastDoubtfulGrant),
-                permissions,
                 directories,
-                history,
+                filter,
                 onRemoved);
         connections = created;
         RivalSearch.start(cluster, directories.succession(), client, network.loops());

@@ -1,6 +1,6 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.member.identity.Succession;
+import dev.cairn.member.guard.Succession;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.peers.PeerClient;

@@ -3,7 +3,7 @@ package dev.cairn.etcdutl.member;
 import dev.cairn.config.ConfigException;
 import dev.cairn.dns.SystemNames;
 import dev.cairn.etcdutl.print.PrintedFindings;
-import dev.cairn.member.identity.ForceMarker;
+import dev.cairn.member.guard.ForceMarker;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.restore.PendingRaise;
 import dev.cairn.member.restore.RevisionBump;

@@ -6,8 +6,8 @@ import dev.cairn.lease.LeaseMeter;
 import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.BackendQuota;
-import dev.cairn.member.history.HistoryGuard;
-import dev.cairn.member.history.PeerState;
+import dev.cairn.member.guard.DivergenceGuard;
+import dev.cairn.member.guard.PeerState;
 import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.ReadIndexListener;
 import dev.cairn.member.membership.MemberIdentity;
@@ -67,11 +67,11 @@ public final class MemberMeter
     }
 
     /** Connects the gauges of the comparison with the peers with their source. */
-    public void bind(HistoryGuard history) {
+    public void bind(DivergenceGuard divergence) {
         metrics.cairn.matchingPeers.setSupplier(
-                () -> history.peers().stream().filter(PeerState::matches).count());
+                () -> divergence.peers().stream().filter(PeerState::matches).count());
         metrics.cairn.differingPeers.setSupplier(
-                () -> history.peers().stream().filter(PeerState::differs).count());
+                () -> divergence.peers().stream().filter(PeerState::differs).count());
     }
 
     /** Connects the gauges of the store with their sources. */

@@ -2,7 +2,7 @@ package dev.cairn.member.repair;
 
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -32,8 +32,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transitions of {@link SupervisorMachine} for a member with {@code --auto-join} that belongs to no cluster: it is empty,
- * or its files are those of a removed member. It also has those of the {@link CopyCheck}. Stateless.
+ * The transitions of {@link SupervisorMachine} for a member with {@code --auto-join} that belongs to no cluster: it is
+ * empty, or its files are those of a removed member. It also has those of the {@link CopyCheck}. Stateless.
  *
  * <p>Each second, a Seeking member makes a {@link PresenceRound}. If the verdict is ASK, it then sends the round of
  * requests that a repair sends ({@link Repair}), marked as those of a member that joins.
@@ -50,7 +50,7 @@ final class JoinMachine {
     private JoinMachine() {}
 
     /** @param refusal null if the member may start */
- static Transition checked(Checking state, @Nullable Refusal refusal, long nowNanos) {
+    static Transition checked(Checking state, @Nullable Refusal refusal, long nowNanos) {
         if (refusal == null) {
             return to(new Starting(state.damage()), Do.UNLOCK, Do.START);
         }
@@ -62,7 +62,7 @@ final class JoinMachine {
     }
 
     /** Returns null for a verdict that cannot occur. */
- static @Nullable Transition roundEnded(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
+    static @Nullable Transition roundEnded(Seeking state, PresenceRound.Outcome outcome, long nowNanos) {
         return switch (outcome.verdict()) {
             case BOOTSTRAP -> state.wasRemoved() ? null : start(Step.FOUNDING, outcome.identity(), outcome.members());
             case JOIN -> enter(state, outcome.identity(), outcome.members());
@@ -92,7 +92,7 @@ final class JoinMachine {
     }
 
     /** The cluster has an ID for the member. No file is deleted. */
- static Transition enter(Seeking state, MemberIdentity identity, List<Member> members) {
+    static Transition enter(Seeking state, MemberIdentity identity, List<Member> members) {
         if (state.isBlank()) {
             return start(Step.JOINING, identity, members);
         }
@@ -107,7 +107,7 @@ final class JoinMachine {
     }
 
     /** The cluster has a member at its URLs, so it asks for the repair of that member. */
- static Transition repair(Seeking state, Identified identified, long nowNanos) {
+    static Transition repair(Seeking state, Identified identified, long nowNanos) {
         RepairRecord record =
                 new RepairRecord(Step.ASKING, Cause.EMPTY.reason(), identified.identity(), identified.members());
         long reopenNanos = nowNanos + SupervisorMachine.PATIENCE_AFTER_START_NANOS;

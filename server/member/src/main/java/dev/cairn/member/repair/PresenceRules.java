@@ -1,6 +1,6 @@
 package dev.cairn.member.repair;
 
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.Presence.Kind;

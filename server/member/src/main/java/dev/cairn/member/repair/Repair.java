@@ -3,7 +3,7 @@ package dev.cairn.member.repair;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.ReplaceRequest.Mode;
 import dev.cairn.member.repair.ReplaceResponse.Kind;

@@ -79,7 +79,7 @@ final class ReplacementMachine {
     sealed interface State {}
 
     /** The peer makes a linearizable read. */
- record Confirming() implements State {}
+    record Confirming() implements State {}
 
     /**
      * The peer fetches the token of the member from its peer URLs.
@@ -155,14 +155,20 @@ final class ReplacementMachine {
     }
 
     /** Returns null for a pair that cannot occur. */
- private @Nullable State transition(State state, Event event) {
+    private @Nullable State transition(State state, Event event) {
         return switch (event) {
-            case Confirmed(Cluster.View view, List<AlarmType> alarms) when state instanceof Confirming -> confirmed(view, alarms);
-            case Failed(EtcdError error) when state instanceof Confirming -> refuse(Kind.WAIT, Obstacle.NO_QUORUM.with(error.message()));
-            case Dialled(boolean reached) when state instanceof Dialling(List<String> urls, ReplaceResponse ready) ->
-                reached ? new Answered(ready, false) : refuse(Kind.WAIT, Obstacle.CANNOT_BE_DIALLED.with(String.join(",", urls)));
+            case Confirmed(Cluster.View view, List<AlarmType> alarms)
+            when state instanceof Confirming -> confirmed(view, alarms);
+            case Failed(EtcdError error)
+            when state instanceof Confirming -> refuse(Kind.WAIT, Obstacle.NO_QUORUM.with(error.message()));
+            case Dialled(boolean reached)
+            when state instanceof Dialling(List<String> urls, ReplaceResponse ready) ->
+                reached
+                        ? new Answered(ready, false)
+                        : refuse(Kind.WAIT, Obstacle.CANNOT_BE_DIALLED.with(String.join(",", urls)));
             case Applied _ when isProposing(state) -> new Confirming();
-            case Failed(EtcdError error) when isProposing(state) -> refuse(Kind.WAIT, Obstacle.PROPOSAL_FAILED.with(error.message()));
+            case Failed(EtcdError error)
+            when isProposing(state) -> refuse(Kind.WAIT, Obstacle.PROPOSAL_FAILED.with(error.message()));
             case Confirmed _, Dialled _, Applied _, Failed _ -> null;
         };
     }

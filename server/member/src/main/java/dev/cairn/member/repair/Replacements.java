@@ -199,9 +199,14 @@ public final class Replacements {
         }
 
         private void confirm(Confirming state) {
-            parts.reads().await(Completion.of(
-                    _ -> handle(state, new Confirmed(parts.cluster().view(), parts.alarms().apply(oldId))),
-                    error -> handle(state, new Failed(error))));
+            parts.reads()
+                    .await(Completion.of(
+                            _ -> handle(
+                                    state,
+                                    new Confirmed(
+                                            parts.cluster().view(),
+                                            parts.alarms().apply(oldId))),
+                            error -> handle(state, new Failed(error))));
         }
 
         private void dial(Dialling state, int index) {

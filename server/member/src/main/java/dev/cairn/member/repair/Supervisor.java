@@ -244,7 +244,8 @@ public final class Supervisor implements Duty {
         return switch (state) {
             case Closed _ -> load();
             case Running _ -> observe(Objects.requireNonNull(run), nowNanos);
-            case Stopped _, Seeking _, Checking _ -> files.volume().equals(examined) ? rounds.advance(nowNanos) : new VolumeChanged();
+            case Stopped _, Seeking _, Checking _ ->
+                files.volume().equals(examined) ? rounds.advance(nowNanos) : new VolumeChanged();
             // A retired member joins with whatever files it then has, so a change of them does not concern it yet.
             case Retired _ -> rounds.advance(nowNanos);
             // The actions that enter Starting and SettingAside also leave them.
@@ -279,7 +280,8 @@ public final class Supervisor implements Duty {
         }
         if (failure != null || member.removed().isDone()) {
             StopReason reason = failure == null ? new StopReason.RemovedId() : StopReason.of(failure);
- return failed(reason, failure, member.used(), member.cluster().view().members());
+            return failed(
+                    reason, failure, member.used(), member.cluster().view().members());
         }
         if (state instanceof Unpublished) {
             return member.published().isDone() ? new Published() : null;
@@ -407,7 +409,8 @@ public final class Supervisor implements Duty {
             throws IOException, StartException, InterruptedException {
         switch (action) {
             case Do simple -> perform(simple, nowNanos);
-            case RecordMembers(boolean keepsRequest) -> journal.recordMembers(Objects.requireNonNull(run).cluster(), keepsRequest);
+            case RecordMembers(boolean keepsRequest) ->
+                journal.recordMembers(Objects.requireNonNull(run).cluster(), keepsRequest);
             case RecordRequest(RepairRecord record) -> journal.recordRequest(record);
             case RecordIdentity(RepairRecord record) -> journal.save(record);
             case RecordSuccessor(RepairRecord record) -> journal.recordSuccessor(record);
@@ -415,7 +418,8 @@ public final class Supervisor implements Duty {
                 journal.moveFiles(deletable);
                 handle(new FilesMoved(), nowNanos);
             }
-            case AskToJoin(RepairRecord cluster) -> rounds.followWith(roundOf(Repair.toJoin(config, cluster, transport())));
+            case AskToJoin(RepairRecord cluster) ->
+                rounds.followWith(roundOf(Repair.toJoin(config, cluster, transport())));
             case Check(CopyCheck check) -> rounds.start(() -> roundOf(check), nowNanos);
             case Retire(Refusal refusal) -> refusals.reportJoin(refusal, nowNanos);
             case RefuseStart(Refusal refusal) -> throw new StartException(refusal.text());
@@ -429,7 +433,9 @@ public final class Supervisor implements Duty {
             refusals.reportJoin(refusal, nowNanos);
         } else {
             host.metrics().postponed.increment();
-            String damage = state instanceof Damaged damaged ? damaged.damage() : journal.record().reason().text();
+            String damage = state instanceof Damaged damaged
+                    ? damaged.damage()
+                    : journal.record().reason().text();
             refusals.report(refusal, damage, nowNanos);
         }
         rounds.repeatAt(nowNanos + SECOND);
@@ -474,10 +480,11 @@ public final class Supervisor implements Duty {
     }
 
     private void skipStart(long nowNanos) throws IOException, StartException, InterruptedException {
-        StopException removed = new StopException(new StopReason.RemovedId(), "the member has been removed from its cluster");
+        StopException removed =
+                new StopException(new StopReason.RemovedId(), "the member has been removed from its cluster");
         // If the operator has deleted the files, the member is an empty one.
         StopReason reason = files.isBlank() ? new StopReason.NoData(List.of()) : removed.reason();
- handle(failed(reason, removed, true, List.of()), nowNanos);
+        handle(failed(reason, removed, true, List.of()), nowNanos);
         if (isOver()) {
             throw removed;
         }
@@ -488,8 +495,8 @@ public final class Supervisor implements Duty {
             run = host.start();
         } catch (IOException | StartException | RuntimeException e) {
             StopReason reason = reasonOfStart(e);
- List<Member> members = reason instanceof StopReason.NoData empty ? empty.members() : List.of();
- handle(failed(reason, e, true, members), nowNanos);
+            List<Member> members = reason instanceof StopReason.NoData empty ? empty.members() : List.of();
+            handle(failed(reason, e, true, members), nowNanos);
             if (isOver()) {
                 throw e;
             }
@@ -500,10 +507,10 @@ public final class Supervisor implements Duty {
     }
 
     private StopReason reasonOfStart(Exception failure) throws IOException {
- StopReason reason = StopReason.of(failure);
- // Once the cluster has removed an empty member at its request, its start can fail with various errors. So if it
+        StopReason reason = StopReason.of(failure);
+        // Once the cluster has removed an empty member at its request, its start can fail with various errors. So if it
         // has asked, look at the files instead of the error.
         boolean isEmpty = !reason.mayBeRepaired() && journal.record().step() == Step.ASKING && files.isEmpty();
- return isEmpty ? new StopReason.NoData(List.of()) : reason;
+        return isEmpty ? new StopReason.NoData(List.of()) : reason;
     }
 }

@@ -78,8 +78,6 @@ sealed interface SupervisorEvent {
     /** The old files are in {@code set-aside}, and the record has the step JOINING. */
     record FilesMoved() implements SupervisorEvent {}
 
-    
-
     /**
      * The facts about the data directory that decide whether the member may stop for a repair.
      *

@@ -1,7 +1,7 @@
 package dev.cairn.member.repair;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.repair.RepairReason.Cause;
 import dev.cairn.member.repair.RepairRecord.Step;
@@ -65,10 +65,10 @@ import org.jspecify.annotations.Nullable;
  * Decides when a member starts, stops for a repair, and gives up its files. It is a function from a state and an event
  * to the next state and actions, without files, threads or a clock. {@link Supervisor} runs it. Immutable.
  *
- * <p>{@link #transition} is the table of transitions. Rounds are a second apart. <em>Patience</em> is how long a member keeps asking before it tries its files again: 30 s
- * after a failed start or a divergence, 5 s after a read of damaged data, and otherwise zero. After a crash, the
- * process begins in Closed. The peers' side is in {@link ReplacementMachine}, and the learner's in
- * {@link SelfPromotion}.
+ * <p>{@link #transition} is the table of transitions. Rounds are a second apart. <em>Patience</em> is how long a member
+ * keeps asking before it tries its files again: 30 s after a failed start or a divergence, 5 s after a read of damaged
+ * data, and otherwise zero. After a crash, the process begins in Closed. The peers' side is in
+ * {@link ReplacementMachine}, and the learner's in {@link SelfPromotion}.
  *
  * <p>For example, the scrub finds a wrong checksum in a Serving member. The member becomes Damaged, and keeps serving
  * while it sends dry runs. When they pass, it stops and is Asking. A peer removes its ID and adds a learner, so the
@@ -168,10 +168,12 @@ final class SupervisorMachine {
             case Pair(Starting starting, Started _) -> to(new Unpublished(now, starting.damage()));
             case Pair(Starting _, Failed failed) -> failed(state, failed, now);
             case Pair(Running _, Failed failed) -> failed(state, failed, now);
-            case Pair(Unpublished(long started, String damage), Published _) when damage != null ->
-                to(new Damaged(started, damage), new RecordMembers(true), Do.SERVE, Do.ASK);
-            case Pair(Unpublished(long started, _), Published _) -> to(new Serving(started), recordMembers(started, now), Do.SERVE);
-            case Pair(Serving(long started), Tick(String damage)) when damage != null && settings.repairs() ->
+            case Pair(Unpublished(long started, String damage), Published _)
+            when damage != null -> to(new Damaged(started, damage), new RecordMembers(true), Do.SERVE, Do.ASK);
+            case Pair(Unpublished(long started, var _), Published _) ->
+                to(new Serving(started), recordMembers(started, now), Do.SERVE);
+            case Pair(Serving(long started), Tick(String damage))
+            when damage != null && settings.repairs() ->
                 to(new Damaged(started, damage), new RecordMembers(true), Do.ASK);
             case Pair(Serving(long started), Tick _) -> to(state, recordMembers(started, now));
 
@@ -180,14 +182,17 @@ final class SupervisorMachine {
             case Pair(Damaged damaged, Approved(Directory directory)) -> approved(damaged, directory, now);
             case Pair(Damaged _, Refused refused) -> to(state, new Wait(refused.refusal()));
             case Pair(Damaged _, Rejected(Refusal refusal)) -> to(state, new Wait(refusal));
-            case Pair(Damaged _, Identified _), Pair(Damaged _, Replaced _) -> to(state, new Wait(Obstacle.PEERS_DISAGREE.with()));
+            case Pair(Damaged _, Identified _), Pair(Damaged _, Replaced _) ->
+                to(state, new Wait(Obstacle.PEERS_DISAGREE.with()));
 
             case Pair(Stopped stopped, Refused refused) -> refused(stopped, refused, now);
             case Pair(Stopped stopped, Identified identified) -> identified(stopped, identified, now);
             case Pair(Stopped stopped, Replaced replaced) -> replaced(stopped.request(), replaced);
-            case Pair(Stopped _, Rejected _) when settings.joins() -> to(new Closed(null), Do.RECORD_REMOVAL, Do.UNLOCK);
+            case Pair(Stopped _, Rejected _)
+            when settings.joins() -> to(new Closed(null), Do.RECORD_REMOVAL, Do.UNLOCK);
             case Pair(Stopped _, Rejected(Refusal refusal)) -> to(new Ended(null), new GiveUp(refusal));
-            case Pair(SettingAside _, FilesMoved _), Pair(Stopped _, VolumeChanged _) -> to(new Closed(null), Do.UNLOCK);
+            case Pair(SettingAside _, FilesMoved _), Pair(Stopped _, VolumeChanged _) ->
+                to(new Closed(null), Do.UNLOCK);
 
             // These states occur only with --auto-join.
             case Pair(Checking checking, Checked checked) -> JoinMachine.checked(checking, checked.refusal(), now);
@@ -201,9 +206,24 @@ final class SupervisorMachine {
             case Pair(Retired _, ListChecked _) -> to(state, new Wait(Obstacle.RETIRED.with()));
 
             // Each event is named, so that a new one does not compile. Supervisor.observe names each state.
-            case Pair(_, Loaded _), Pair(_, Started _), Pair(_, Published _), Pair(_, Tick _), Pair(_, Failed _),
-                    Pair(_, Approved _), Pair(_, Refused _), Pair(_, Identified _), Pair(_, Replaced _), Pair(_, Rejected _),
-                    Pair(_, VolumeChanged _), Pair(_, FilesMoved _), Pair(_, Checked _), Pair(_, RoundEnded _), Pair(_, ListChecked _) -> null;
+            case Pair _ ->
+                switch (event) {
+                    case Loaded _,
+                            Started _,
+                            Published _,
+                            Tick _,
+                            Failed _,
+                            Approved _,
+                            Refused _,
+                            Identified _,
+                            Replaced _,
+                            Rejected _,
+                            VolumeChanged _,
+                            FilesMoved _,
+                            Checked _,
+                            RoundEnded _,
+                            ListChecked _ -> null;
+                };
         };
     }
 
@@ -285,9 +305,11 @@ final class SupervisorMachine {
             case Checksum(String damage) -> RepairReason.damage(damage);
             case NoData _ -> Cause.EMPTY.reason();
             // If the store had data at the start, an operator has restored it.
-            case RefusedDirectory(boolean isNew) -> isNew && (hasAsked(directory) || !directory.used()) ? Cause.NEW_AND_REFUSED.reason() : null;
+            case RefusedDirectory(boolean isNew) ->
+                isNew && (hasAsked(directory) || !directory.used()) ? Cause.NEW_AND_REFUSED.reason() : null;
             case Diverged(boolean isOutvoted) when isOutvoted -> Cause.DIVERGED.reason();
-            case Diverged _, RemovedId _ when hasAsked(directory) -> directory.record().reason();
+            case Diverged _, RemovedId _
+            when hasAsked(directory) -> directory.record().reason();
             // In any other state, an operator has removed the member.
             case RemovedId _ -> state instanceof Unpublished ? leftBehind(directory) : null;
             case LostLog _ -> state instanceof Running ? leftBehind(directory) : null;

@@ -90,8 +90,9 @@ public sealed interface StopReason {
     /** The reason of the outermost cause that has one. */
     static StopReason of(Throwable failure) {
         // The limit ends a cycle of causes.
-        List<Throwable> causes =
-                Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(32).toList();
+        List<Throwable> causes = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(32)
+                .toList();
         return causes.stream()
                 .map(StopReason::ofCause)
                 .filter(Objects::nonNull)

@@ -39,7 +39,7 @@ public final class PeriodicDuties {
 
             @Override
             public int doWork(long nowNanos) throws Exception {
- if (nowNanos - next < 0) {
+                if (nowNanos - next < 0) {
                     return 0;
                 }
                 next = nowNanos + intervalNanos;

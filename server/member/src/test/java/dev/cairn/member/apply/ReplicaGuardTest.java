@@ -138,9 +138,7 @@ class ReplicaGuardTest {
     }
 
     private void assertStops(String reason) {
-        assertThatThrownBy(() -> run(6))
-                .isInstanceOf(StopException.class)
-                .hasMessageContaining(reason);
+        assertThatThrownBy(() -> run(6)).isInstanceOf(StopException.class).hasMessageContaining(reason);
     }
 
     private void run(int seconds) throws StopException {

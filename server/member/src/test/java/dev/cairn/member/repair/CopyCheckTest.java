@@ -3,7 +3,7 @@ package dev.cairn.member.repair;
 import static dev.cairn.member.repair.FakeCluster.urls;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package dev.cairn.member.repair;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.repair.PresenceRound.Verdict;
@@ -64,10 +64,18 @@ class SupervisorMachineTest {
     private static final CopyCheck CHECK =
             new CopyCheck(Objects.requireNonNull(DirectoryIds.parse(IDS)), List.of(), List.of());
     private static final List<StopReason> REASONS = List.of(
-            new StopReason.Checksum("a checksum"), new StopReason.Incomplete("no log"), new StopReason.NoData(MEMBERS),
-            new StopReason.RefusedDirectory(true), new StopReason.RefusedDirectory(false), new StopReason.LostLog(),
-            new StopReason.Diverged(true), new StopReason.Diverged(false), new StopReason.Forked(), new StopReason.Superseded(),
-            new StopReason.RemovedId(), new StopReason.Other(Runbook.FULL_DISK));
+            new StopReason.Checksum("a checksum"),
+            new StopReason.Incomplete("no log"),
+            new StopReason.NoData(MEMBERS),
+            new StopReason.RefusedDirectory(true),
+            new StopReason.RefusedDirectory(false),
+            new StopReason.LostLog(),
+            new StopReason.Diverged(true),
+            new StopReason.Diverged(false),
+            new StopReason.Forked(),
+            new StopReason.Superseded(),
+            new StopReason.RemovedId(),
+            new StopReason.Other(Runbook.FULL_DISK));
 
     private static RepairRecord record(Step step, Cause cause) {
         return new RepairRecord(step, cause.reason(), SELF, MEMBERS);
@@ -247,8 +255,12 @@ class SupervisorMachineTest {
     @Test
     void shouldStopForADirectoryThatHasNeverServedOnlyIfItIsToldTo() {
         Directory fresh = new Directory(RepairRecord.NONE, "", false, false, MEMBERS, null);
-        for (StopReason reason : List.of(new StopReason.NoData(MEMBERS), new StopReason.RefusedDirectory(true), new StopReason.LostLog(), new StopReason.RemovedId())) {
- Failed failed = new Failed(reason, null, fresh);
+        for (StopReason reason : List.of(
+                new StopReason.NoData(MEMBERS),
+                new StopReason.RefusedDirectory(true),
+                new StopReason.LostLog(),
+                new StopReason.RemovedId())) {
+            Failed failed = new Failed(reason, null, fresh);
             assertThat(step(true, new Unpublished(0, null), failed).next()).isInstanceOf(Asking.class);
             assertThat(step(false, new Unpublished(0, null), failed).actions())
                     .containsExactly(new GiveUp(Obstacle.VOLUME_MAY_BE_MISSING.with()));

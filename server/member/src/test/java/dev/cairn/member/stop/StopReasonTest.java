@@ -37,7 +37,11 @@ class StopReasonTest {
                 catchThrowable(() -> MvccStore.open(StoreOptions.lmdb(directory, 0))),
                 catchThrowable(() -> WalReader.validSnapshots(directory)))) {
             Throwable failure = new StartException("failed", new StoreFailedException(cause));
-            assertThat(StopReason.of(failure)).as(cause.toString()).isInstanceOfSatisfying(StopReason.BadFiles.class, files -> assertThat(files.damage()).doesNotContain("docs/"));
+            assertThat(StopReason.of(failure))
+                    .as(cause.toString())
+                    .isInstanceOfSatisfying(
+                            StopReason.BadFiles.class,
+                            files -> assertThat(files.damage()).doesNotContain("docs/"));
             assertThat(StopReason.of(failure).runbook()).isEqualTo(Runbook.DAMAGED_MEMBER);
         }
     }
@@ -53,11 +57,14 @@ class StopReasonTest {
                     new BackendException("the store has format 9", null),
                     new StartException("membership: too many learner members in cluster"),
                     new OutOfMemoryError())) {
-                assertThat(StopReason.of(failure).mayBeRepaired()).as(failure.toString()).isFalse();
+                assertThat(StopReason.of(failure).mayBeRepaired())
+                        .as(failure.toString())
+                        .isFalse();
                 assertThat(StopReason.of(failure).runbook()).isEqualTo(Runbook.MEMBER_DOWN);
             }
         }
-        assertThat(StopReason.of(new StartException("failed", new IOException("No space left on device"))).runbook())
+        assertThat(StopReason.of(new StartException("failed", new IOException("No space left on device")))
+                        .runbook())
                 .isEqualTo(Runbook.FULL_DISK);
     }
 }

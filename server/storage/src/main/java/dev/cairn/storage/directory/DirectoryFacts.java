@@ -1,6 +1,6 @@
 package dev.cairn.storage.directory;
 
-import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.guard.DirectoryIdFile;
 import dev.cairn.raft.message.ConfState;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.install.StoreRecovery;

@@ -1,6 +1,6 @@
 package dev.cairn.storage.quorum;
 
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.storage.quorum.Survivor.Content;
 import dev.cairn.storage.quorum.Survivor.Log;

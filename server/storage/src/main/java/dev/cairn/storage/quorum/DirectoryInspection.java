@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.member.apply.Alarms;
-import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.guard.DirectoryIdFile;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;

@@ -3,8 +3,8 @@ package dev.cairn.storage.quorum;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.files.Directories;
 import dev.cairn.member.LogReplay;
-import dev.cairn.member.identity.DirectoryIdFile;
-import dev.cairn.member.identity.SupersededHistories;
+import dev.cairn.member.guard.DirectoryIdFile;
+import dev.cairn.member.guard.SupersededClusters;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A copy of the store is brought to the end of the log. As with {@code --force-new-cluster}, every entry counts
  *       as committed, because the others may have acknowledged it.
  *   <li>The copy is exported and restored like a snapshot, with new IDs and a bumped revision. Its log gets the
- *       record of the {@link SupersededHistories}. If the cluster's backups are newer, they take the place of the copy.
+ *       record of the {@link SupersededClusters}. If the cluster's backups are newer, they take the place of the copy.
  *   <li>{@link FileExchange} puts the result in the place of the old files, which are only read until then.
  * </ol>
  *
@@ -112,9 +112,9 @@ public final class QuorumRecovery {
     }
 
     /** The old cluster, and those that it has superseded. The IDs beside a damaged log are still of use. */
-    private SupersededHistories superseded() throws IOException {
+    private SupersededClusters superseded() throws IOException {
         Survivor.Log log = survivor.log();
-        return SupersededHistories.load(member.wal())
+        return SupersededClusters.load(member.wal())
                 .and(
                         log == null ? 0 : log.identity().clusterId(),
                         log == null

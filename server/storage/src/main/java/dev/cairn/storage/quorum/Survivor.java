@@ -1,7 +1,7 @@
 package dev.cairn.storage.quorum;
 
-import dev.cairn.member.identity.DirectoryIdFile;
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIdFile;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.proto.etcdserverpb.AlarmMember;

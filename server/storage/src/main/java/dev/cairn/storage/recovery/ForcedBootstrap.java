@@ -1,8 +1,8 @@
 package dev.cairn.storage.recovery;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.identity.DirectoryIdFile;
-import dev.cairn.member.identity.SupersededHistories;
+import dev.cairn.member.guard.DirectoryIdFile;
+import dev.cairn.member.guard.SupersededClusters;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
@@ -61,7 +61,7 @@ final class ForcedBootstrap {
     /** @param members the members of the present bootstrap, including this one */
     void supersede(MemberIdentity identity, List<Member> members, long revision) throws IOException {
         DirectoryIdFile.Content former = DirectoryIdFile.read(log, identity);
-        SupersededHistories.load(log)
+        SupersededClusters.load(log)
                 .and(identity.clusterId(), former == null ? null : former.ids(), members)
                 .storePending(log);
         // A directory without IDs gets new ones anyway.

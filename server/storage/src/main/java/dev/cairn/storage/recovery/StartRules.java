@@ -2,7 +2,7 @@ package dev.cairn.storage.recovery;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.RegularFiles;
-import dev.cairn.member.identity.ForceMarker;
+import dev.cairn.member.guard.ForceMarker;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
@@ -28,9 +28,11 @@ public record StartRules(ServerConfig config) {
     void check(MemberIdentity identity, Cluster.View members) throws StartException {
         if (members.removed().contains(identity.memberId())) {
             // Helm charts search the log for these two sentences of etcd.
-            throw new StopException(new StopReason.RemovedId(), "the member has been permanently removed from the cluster; "
-                    + "data-dir used by this member must be removed (member "
-                    + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
+            throw new StopException(
+                    new StopReason.RemovedId(),
+                    "the member has been permanently removed from the cluster; "
+                            + "data-dir used by this member must be removed (member "
+                            + MemberIdentity.hex(identity.memberId()) + ", data directory " + config.dataDir() + ")");
         }
 
         String version = members.version();

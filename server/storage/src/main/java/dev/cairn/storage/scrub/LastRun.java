@@ -74,7 +74,8 @@ public final class LastRun {
             LOG.info("checking the pages of the store, because the last processes have ended abruptly");
             Optional<String> damage = PageCheck.run(store);
             if (damage.isPresent()) {
-                throw new StopException(new StopReason.Checksum("the store in " + store + " is damaged: " + damage.get()));
+                throw new StopException(
+                        new StopReason.Checksum("the store in " + store + " is damaged: " + damage.get()));
             }
             ends = 0;
         }

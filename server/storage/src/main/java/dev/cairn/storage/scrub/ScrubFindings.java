@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps and reports the results of the passes. The scrub's thread writes them, and any thread reads them.
  *
- * <p>StopReason that a pass finds has not hurt anybody yet, and the member may be needed for a quorum. So it is logged and
- * shown in the metrics, and never ends the member.
+ * <p>StopReason that a pass finds has not hurt anybody yet, and the member may be needed for a quorum. So it is logged
+ * and shown in the metrics, and never ends the member.
  */
 final class ScrubFindings {
     private static final Logger LOG = LoggerFactory.getLogger(ScrubFindings.class);
@@ -68,8 +68,10 @@ final class ScrubFindings {
             metrics.failing.set(1);
         }
         LOG.atError()
-                .setMessage(reason instanceof StopReason.BadFiles ? "scrub found damage" : "scrub failed to read the files")
-                .addKeyValue("error", reason instanceof StopReason.BadFiles found ? found.damage() : GoErrors.text(failure))
+                .setMessage(
+                        reason instanceof StopReason.BadFiles ? "scrub found damage" : "scrub failed to read the files")
+                .addKeyValue(
+                        "error", reason instanceof StopReason.BadFiles found ? found.damage() : GoErrors.text(failure))
                 .addKeyValue("runbook", Runbook.DAMAGED_MEMBER.link())
                 .log();
     }

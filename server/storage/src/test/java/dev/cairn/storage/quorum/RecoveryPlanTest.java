@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.identity.DirectoryIdFile;
-import dev.cairn.member.identity.DirectoryIds;
+import dev.cairn.member.guard.DirectoryIdFile;
+import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.stop.StartException;

@@ -2,7 +2,7 @@ package dev.cairn.storage.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.identity.DirectoryIdFile;
+import dev.cairn.member.guard.DirectoryIdFile;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.storage.directory.BackupLink;
 import java.io.IOException;

@@ -10,8 +10,8 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
 import dev.cairn.member.LogReplay;
 import dev.cairn.member.RecoveredState;
-import dev.cairn.member.identity.DirectoryIdFile;
-import dev.cairn.member.identity.SupersededHistories;
+import dev.cairn.member.guard.DirectoryIdFile;
+import dev.cairn.member.guard.SupersededClusters;
 import dev.cairn.member.loop.LoopLimits;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
@@ -316,10 +316,10 @@ class RestartTest {
     void shouldForceOnlyWhenTheFlagAppears() throws Exception {
         assertThat(start("data", "log", false)).isEqualTo(3);
         assertThat(start("data", "log", true)).isEqualTo(6);
-        String superseded = SupersededHistories.load(temp.resolve("log")).toString();
+        String superseded = SupersededClusters.load(temp.resolve("log")).toString();
         assertThat(superseded).startsWith("7/0/1=0,2=0,3=0/");
         assertThat(start("data", "log", true)).isEqualTo(6);
-        assertThat(SupersededHistories.load(temp.resolve("log"))).hasToString(superseded);
+        assertThat(SupersededClusters.load(temp.resolve("log"))).hasToString(superseded);
 
         assertThat(start("data", "log", false)).isEqualTo(6);
         assertThat(start("data", "log", true)).isEqualTo(9);
