@@ -49,6 +49,11 @@ public final class CairnRefreshAutoConfiguration {
         return new ConfigWatch(refresher, () -> spring.getObject().refresh());
     }
 
+    @Bean
+    RouteFailures cairnRouteFailures(ConfigRefresher refresher) {
+        return new RouteFailures(refresher.imported);
+    }
+
     /** Takes the place of Spring Cloud's bean, so that a refresh by the actuator or a bus goes the same way. */
     @Bean
     @ConditionalOnMissingBean(ContextRefresher.class)

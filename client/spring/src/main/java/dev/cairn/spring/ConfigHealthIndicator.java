@@ -8,7 +8,8 @@ record ConfigHealthIndicator(ConfigImport imported) implements HealthIndicator {
     @Override
     public Health health() {
         ConfigImport.State state = imported.state();
-        return (state.error() == null ? Health.up() : Health.down().withDetail("error", state.error()))
+        String problem = imported.problem();
+        return (problem == null ? Health.up() : Health.down().withDetail("error", problem))
                 .withDetail("revision", state.inUse().revision())
                 .withDetail("ageSeconds", state.age().toSeconds())
                 .build();

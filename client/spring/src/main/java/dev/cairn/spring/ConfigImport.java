@@ -27,7 +27,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
  * What an application imports, and how current its copy is. It travels in the environment, also after an optional
- * import has failed. Thread-safe; the loader, and later the {@link ConfigRefresher}, is the only writer.
+ * import has failed. Thread-safe; only the loader, and later the {@link ConfigRefresher}, writes the state.
  */
 final class ConfigImport {
     private static final String SOURCE = "etcd:";
@@ -36,6 +36,9 @@ final class ConfigImport {
      * No property has this name. Unlike the class of a source, a value shows through the wrappers of other libraries.
      */
     private static final String SELF = "(import)";
+
+    /** Six checks of the {@link ConfigWatch}. */
+    private static final Duration OVERDUE = Duration.ofSeconds(30);
 
     final CairnProperties connection;
     final ConfigProperties settings;
@@ -49,6 +52,8 @@ final class ConfigImport {
     private final Set<String> sourceNames = ConcurrentHashMap.newKeySet();
 
     private volatile State state = new State(ConfigReading.NONE, System.nanoTime(), null);
+    private volatile boolean isWatched;
+    private volatile @Nullable String refusedRoutes;
 
     /**
      * @param confirmedNanos when the keys in use were last known to be the current ones
@@ -63,8 +68,17 @@ final class ConfigImport {
         }
     }
 
-    /** @param endpoints those that the location of the import names; empty for none */
-    ConfigImport(Binder binder, BindHandler decryption, String endpoints, boolean isOptional, List<String> profiles) {
+    /**
+     * @param endpoints those that the location of the import names; empty for none
+     * @param paths the contexts that it names; empty for the usual ones
+     */
+    ConfigImport(
+            Binder binder,
+            BindHandler decryption,
+            String endpoints,
+            List<String> paths,
+            boolean isOptional,
+            List<String> profiles) {
         this.binder = binder;
         this.profiles = profiles;
         boolean enabled = !Boolean.FALSE.equals(
@@ -81,7 +95,7 @@ final class ConfigImport {
         String application =
                 binder.bind("spring.application.name", String.class).orElse("application");
         contexts = enabled && settings.enabled()
-                ? settings.contexts(Objects.requireNonNull(application), profiles)
+                ? settings.contexts(Objects.requireNonNull(application), profiles, paths)
                 : List.of();
     }
 
@@ -130,6 +144,31 @@ final class ConfigImport {
                 source -> source instanceof ConfigSource own && own.isOfProfile
                         ? usual.with(Option.PROFILE_SPECIFIC)
                         : usual);
+    }
+
+    /** Why the application may lack a change; null if nothing is wrong. */
+    @Nullable
+    String problem() {
+        return problemAt(state.age());
+    }
+
+    @Nullable
+    String problemAt(Duration age) {
+        String error = state.error();
+        if (error == null && isWatched && age.compareTo(OVERDUE) > 0) {
+            return "The configuration was not confirmed for " + OVERDUE.toSeconds()
+                    + " s; a bean may block its refresh.";
+        }
+        return error == null ? refusedRoutes : error;
+    }
+
+    void setWatched(boolean watched) {
+        isWatched = watched;
+    }
+
+    /** @param problem null if the gateway has its routes again */
+    void setRefusedRoutes(@Nullable String problem) {
+        refusedRoutes = problem;
     }
 
     State state() {

@@ -16,7 +16,7 @@ record ConfigMeters(ConfigImport imported) implements MeterBinder {
         TimeGauge.builder("etcd.config.age", () -> imported.state().age().toMillis(), TimeUnit.MILLISECONDS)
                 .description("The time since then")
                 .register(registry);
-        Gauge.builder("etcd.config.failing", () -> imported.state().error() == null ? 0 : 1)
+        Gauge.builder("etcd.config.failing", () -> imported.problem() == null ? 0 : 1)
                 .description("Whether the configuration cannot be read, or was refused")
                 .register(registry);
     }

@@ -39,9 +39,19 @@ record ConfigProperties(
      * A later context overrides the earlier ones, except that Spring puts those of profiles above all others.
      *
      * @param application the value of {@code spring.application.name}
+     * @param paths the contexts that the import names in place of the usual ones
      */
-    List<ConfigContext> contexts(String application, List<String> profiles) {
+    List<ConfigContext> contexts(String application, List<String> profiles, List<String> paths) {
         List<String> endings = format == Format.FILES ? List.of(".yml", ".yaml", ".properties") : List.of("/");
+        if (!paths.isEmpty()) {
+            return paths.stream()
+                    .flatMap(path -> endings.stream().map(ending -> new ConfigContext(path + ending, false)))
+                    .distinct()
+                    .toList();
+        }
+        if (prefix == null && prefixes.isEmpty()) {
+            throw new SetupException(PREFIX + ".prefixes is empty, so nothing would be imported.", "Name a prefix.");
+        }
         SequencedSet<ConfigContext> contexts = new LinkedHashSet<>();
         for (String folder : prefix == null ? prefixes : List.of(prefix)) {
             for (String owner : List.of(defaultContext, StringUtils.hasText(name) ? name : application)) {

@@ -2,6 +2,9 @@ package dev.cairn.spring;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.config.ConfigDataLocation;
 import org.springframework.boot.context.config.ConfigDataLocationResolver;
@@ -10,10 +13,18 @@ import org.springframework.boot.context.config.ConfigDataResource;
 import org.springframework.boot.context.config.Profiles;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.util.Assert;
+import org.springframework.util.StringUtils;
 
-/** Resolves the import {@code etcd:}, which may be followed by endpoints, once the profiles are known. Stateless. */
+/**
+ * Resolves the import {@code etcd:[ENDPOINT][/CONTEXT[;/CONTEXT]]} once the profiles are known. Spring creates one for
+ * each start or refresh, and calls it on one thread.
+ */
 final class ConfigResolver implements ConfigDataLocationResolver<ConfigResolver.Resource> {
     private static final String SCHEME = "etcd:";
+    private static final Pattern LOCATION = Pattern.compile("(?<endpoints>(?:https?://)?[^/]*)(?<paths>.*)");
+
+    private @Nullable List<String> firstPaths;
 
     /** An application has one import, so all resources are equal. */
     static final class Resource extends ConfigDataResource {
@@ -53,14 +64,25 @@ final class ConfigResolver implements ConfigDataLocationResolver<ConfigResolver.
     public List<Resource> resolveProfileSpecific(
             ConfigDataLocationResolverContext context, ConfigDataLocation location, Profiles profiles) {
         Binder binder = context.getBinder();
-        String endpoints = location.getNonPrefixedValue(SCHEME);
-        if (endpoints.replaceFirst("^https?://", "").contains("/")) {
+        Matcher parts = LOCATION.matcher(location.getNonPrefixedValue(SCHEME));
+        Assert.state(parts.matches(), "An import is one line.");
+        List<String> paths = Stream.of(parts.group("paths").split(";"))
+                .map(path -> path.replaceAll("^/+|/+$", ""))
+                .filter(StringUtils::hasText)
+                .toList();
+        firstPaths = Objects.requireNonNullElse(firstPaths, paths);
+        if (!paths.equals(firstPaths)) {
             throw new SetupException(
-                    "The import is neither etcd: nor etcd:HOST:PORT.",
-                    "Choose the keys with " + ConfigProperties.PREFIX + ".prefixes, .name and .default-context.");
+                    "A second import of etcd: names other contexts, and would have no effect.",
+                    "Name all contexts in one import, as in etcd:/config/one;/config/two.");
         }
-        ConfigImport imported =
-                new ConfigImport(binder, decryption(context), endpoints, location.isOptional(), profiles.getAccepted());
+        ConfigImport imported = new ConfigImport(
+                binder,
+                decryption(context),
+                parts.group("endpoints"),
+                paths,
+                location.isOptional(),
+                profiles.getAccepted());
         return List.of(new Resource(imported));
     }
 

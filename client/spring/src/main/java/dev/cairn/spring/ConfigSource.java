@@ -5,6 +5,7 @@ import dev.cairn.spring.ConfigProperties.Format;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.regex.Pattern;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.Profiles;
@@ -58,12 +60,19 @@ final class ConfigSource extends MapPropertySource {
                     String source = "etcd:" + key.key() + " (document #" + sources.size() + ")";
                     sources.add(new ConfigSource(source, context.isOfProfile(), document));
                 }
-            } else if (!name.isEmpty() && !name.endsWith("/")) {
+            } else if (!name.isEmpty() && !name.endsWith("/") && !isDocumentOfProfile(name, settings)) {
                 single.put(name.replace('/', '.'), key.value());
             }
         }
         sources.add(new ConfigSource("etcd:" + context, context.isOfProfile(), single));
         return sources;
+    }
+
+    /** With a slash as the separator, the contexts of all profiles lie within that of their owner. */
+    private static boolean isDocumentOfProfile(String name, ConfigProperties settings) {
+        return settings.format() != Format.KEY_VALUE
+                && settings.profileSeparator().equals("/")
+                && name.endsWith("/" + settings.dataKey());
     }
 
     /** The messages of the parsers quote the text, which may have secrets. So none of them is passed on. */
@@ -77,9 +86,11 @@ final class ConfigSource extends MapPropertySource {
             Mark place = e.getProblemMark();
             throw new SetupException(
                     problem + ", in line " + (place.getLine() + 1) + " at column " + (place.getColumn() + 1),
-                    "Correct its value. A text that begins with a sign such as ! or * needs quotes.");
+                    "Look there for a tab, a repeated key, or a text that begins with ! or * and lacks quotes.");
         } catch (IOException | RuntimeException e) {
-            throw new SetupException(problem, "Correct its value, which must be in UTF-8.");
+            throw NestedExceptionUtils.getMostSpecificCause(e) instanceof CharacterCodingException
+                    ? new SetupException(problem + ": it is not in UTF-8", "Save it in UTF-8.")
+                    : new SetupException(problem, isYaml ? "Correct its value." : "Write each backslash twice.");
         }
         for (Map<String, Object> document : documents) {
             // That is Spring's name for a document that is a text or a list.

@@ -35,6 +35,7 @@ final class ConfigWatch implements SmartLifecycle, AutoCloseable {
     @Override
     public synchronized void start() {
         running = refresher.imported.settings.watch().enabled();
+        refresher.imported.setWatched(running);
         refresher.imported.contexts.forEach(this::observe);
     }
 
@@ -68,6 +69,7 @@ final class ConfigWatch implements SmartLifecycle, AutoCloseable {
     @Override
     public synchronized void stop() {
         running = false;
+        refresher.imported.setWatched(false);
         watches.values().forEach(Watch::close);
         watches.clear();
     }

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +66,7 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
         List<String> tags = properties.queryTags(service);
         return instancesOf(service).stream()
                 .filter(instance -> instance.tags().containsAll(tags))
-                .<ServiceInstance>map(Function.identity())
+                .<ServiceInstance>map(instance -> instance.as(service))
                 .toList();
     }
 
@@ -88,11 +87,13 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
         return properties.order();
     }
 
+    /** A gateway makes a host of each name, which must have no underscore. */
     @Override
     public List<String> getServices() {
         load();
         synchronized (this) {
             return Stream.concat(services.keySet().stream(), lastKnown().keySet().stream())
+                    .map(name -> name.contains("_") ? Instance.normalize(name) : name)
                     .distinct()
                     .sorted()
                     .toList();

@@ -85,7 +85,8 @@ final class EtcdServiceRegistry implements ServiceRegistry<Registration>, AutoCl
     }
 
     private String keyOf(@Nullable Registration registration) {
-        return Instance.of(Objects.requireNonNull(registration)).key(prefix);
+        Instance instance = Instance.of(Objects.requireNonNull(registration));
+        return registration instanceof OwnRegistration ? instance.uniqueKey(prefix) : instance.key(prefix);
     }
 
     @Override

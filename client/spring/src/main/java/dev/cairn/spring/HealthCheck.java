@@ -5,14 +5,15 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Runs the application's check of its health on another thread, because an indicator may hang. At most one check is
- * under way. Confined to the thread of the {@link AutoRegistration}.
+ * Runs the application's check of its health on another thread, because an indicator may hang. A check that has
+ * timed out is interrupted, and the next one begins. Confined to the thread of the {@link AutoRegistration}.
  */
 final class HealthCheck {
     /** A slow check must not delay a change of the readiness for longer. */
@@ -22,6 +23,9 @@ final class HealthCheck {
     interface Probe {
         Optional<String> complaint();
     }
+
+    /** Bounds the threads of an indicator that hangs and ignores interrupts. */
+    private final Semaphore threads = new Semaphore(100);
 
     private final Probe probe;
     private final Duration timeout;
@@ -39,13 +43,20 @@ final class HealthCheck {
     /** The newest result. Only the first call waits for the whole timeout. */
     Optional<String> complaint() throws InterruptedException {
         if (check == null) {
+            if (!threads.tryAcquire()) {
+                return Optional.of("its health indicators hang");
+            }
             FutureTask<Optional<String>> task = new FutureTask<>(probe::complaint);
-            Thread.ofVirtual().name("etcd-health").start(task);
+            Thread.ofVirtual().name("etcd-health").start(() -> {
+                task.run();
+                threads.release();
+            });
             check = task;
             begunNanos = System.nanoTime();
         }
+        Future<Optional<String>> current = check;
         try {
-            last = new Result(check.get((last == null ? timeout : WAIT).toNanos(), TimeUnit.NANOSECONDS));
+            last = new Result(current.get((last == null ? timeout : WAIT).toNanos(), TimeUnit.NANOSECONDS));
             check = null;
         } catch (ExecutionException e) {
             last = new Result(Optional.of("a health indicator has thrown "
@@ -54,6 +65,8 @@ final class HealthCheck {
         } catch (TimeoutException e) {
             if (last == null || System.nanoTime() - begunNanos >= timeout.toNanos()) {
                 last = new Result(Optional.of("its health is not known after " + timeout.toMillis() + " ms"));
+                current.cancel(true);
+                check = null;
             }
         }
         return last.complaint();

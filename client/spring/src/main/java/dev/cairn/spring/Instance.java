@@ -76,11 +76,23 @@ record Instance(String service, String id, String host, int port, Map<String, St
                 ? given.stream().map(String::valueOf).toList()
                 : List.of();
         int port = Integer.parseInt(address.group("port"));
-        return Optional.of(new Instance(service, id, address.group("host"), port, metadata, tags));
+        String suffix = "@" + address.group();
+        String own = id.endsWith(suffix) ? id.substring(0, id.length() - suffix.length()) : id;
+        return Optional.of(new Instance(service, own, address.group("host"), port, metadata, tags));
     }
 
     String key(String prefix) {
         return prefix + service + "/" + id;
+    }
+
+    /** Consul needs an ID to be unique only on its machine, so the address follows any other ID. */
+    String uniqueKey(String prefix) {
+        String address = addressOf(host, port);
+        return id.equals(address) ? key(prefix) : key(prefix) + "@" + address;
+    }
+
+    Instance as(String name) {
+        return new Instance(name, id, host, port, metadata, tags);
     }
 
     String json() {

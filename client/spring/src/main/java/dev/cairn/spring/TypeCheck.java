@@ -1,6 +1,9 @@
 package dev.cairn.spring;
 
 import java.util.List;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.TypeMismatchException;
@@ -9,7 +12,9 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindingPostProcessor;
+import org.springframework.boot.context.properties.ConstructorBound;
 import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindMethod;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
 import org.springframework.cloud.context.environment.EnvironmentChangeEvent;
@@ -24,6 +29,8 @@ import org.springframework.util.PlaceholderResolutionException;
 
 /** Finds values of the wrong type during a refresh, and reports failures of the application. Thread-safe. */
 final class TypeCheck implements ApplicationListener<EnvironmentChangeEvent>, Ordered {
+    private static final Logger LOG = LoggerFactory.getLogger(TypeCheck.class);
+
     private final ConfigurableApplicationContext application;
 
     TypeCheck(ConfigurableApplicationContext application) {
@@ -47,15 +54,29 @@ final class TypeCheck implements ApplicationListener<EnvironmentChangeEvent>, Or
         List<ConfigurationPropertyName> changed = event.getKeys().stream()
                 .map(key -> ConfigurationPropertyName.adapt(key, '.'))
                 .toList();
-        for (String name : bound.getBeanNames()) {
-            ConfigurationProperties annotation = application.containsLocalBean(name)
-                    ? application.findAnnotationOnBean(name, ConfigurationProperties.class)
-                    : null;
-            if (annotation != null
-                    && changed.stream().anyMatch(ConfigurationPropertyName.of(annotation.prefix())::isAncestorOf)) {
+        ConfigurableListableBeanFactory beans = application.getBeanFactory();
+        for (String name : beans.getBeanNamesForAnnotation(ConfigurationProperties.class)) {
+            ConfigurationProperties annotation = beans.findAnnotationOnBean(name, ConfigurationProperties.class);
+            if (annotation == null
+                    || changed.stream().noneMatch(ConfigurationPropertyName.of(annotation.prefix())::isAncestorOf)) {
+                continue;
+            }
+            if (isBoundByConstructor(name)) {
+                // A wrong value would fail the next start of all instances.
+                check(() -> ConstructorBound.from(beans, name, Objects.requireNonNull(beans.getType(name))));
+                LOG.warn(
+                        "The changes under {} take effect at the next start, because their bean is immutable.",
+                        annotation.prefix());
+            } else if (bound.getBeanNames().contains(name)) {
                 check(() -> bindCopy(name));
             }
         }
+    }
+
+    private boolean isBoundByConstructor(String name) {
+        ConfigurableListableBeanFactory beans = application.getBeanFactory();
+        return beans.containsBeanDefinition(name)
+                && beans.getBeanDefinition(name).getAttribute(BindMethod.class.getName()) == BindMethod.VALUE_OBJECT;
     }
 
     private void bindCopy(String name) {
@@ -90,7 +111,7 @@ final class TypeCheck implements ApplicationListener<EnvironmentChangeEvent>, Or
     }
 
     /** The messages of such exceptions quote values, which may be secrets. So only names and places are passed on. */
-    static SetupException withoutValues(RuntimeException failure) {
+    static SetupException withoutValues(Throwable failure) {
         String culprit = "The application";
         for (Throwable each = failure; each != null; each = each.getCause()) {
             if (each instanceof BindException binding) {
@@ -104,7 +125,7 @@ final class TypeCheck implements ApplicationListener<EnvironmentChangeEvent>, Or
         Exception place = new IllegalStateException(root.getClass().getName());
         place.setStackTrace(root.getStackTrace());
         return new SetupException(
-                culprit + " refuses the new configuration with "
+                culprit + " refuses the imported configuration with "
                         + root.getClass().getSimpleName() + ".",
                 "Correct the value.",
                 place);

@@ -192,7 +192,9 @@ class ConfigImportTest {
         assertThatThrownBy(() -> CloudApplication.start(etcd, IMPORT, "spring.cloud.etcd.config.fromat=yaml"))
                 .hasStackTraceContaining("fromat");
 
-        assertThatThrownBy(() -> CloudApplication.start(etcd, IMPORT + "/config/shop"))
+        assertThatThrownBy(() -> CloudApplication.start(etcd, IMPORT + "/one,etcd:/two"))
+                .hasMessageContaining("other contexts");
+        assertThatThrownBy(() -> CloudApplication.start(etcd, IMPORT, "spring.cloud.etcd.config.prefixes="))
                 .isInstanceOf(SetupException.class);
         assertThatThrownBy(() -> CloudApplication.start(IMPORT, "cairn.endpoints=ftp://a"))
                 .isInstanceOf(SetupException.class);

@@ -50,9 +50,9 @@ class ConsulOracleTest {
                 store(etcd, keys);
 
                 // With FILES, Consul's import fails if no file exists, unless it is optional.
-                assertThat(imported(config, "etcd:" + etcd.clientUri()))
-                        .as("%s with %s and the profiles %s", keys, config.settings, config.profiles)
-                        .isEqualTo(imported(config, "optional:consul:127.0.0.1:" + consul.port));
+                assertThat(imported(config, "etcd:" + etcd.clientUri() + config.path))
+                        .as("%s at %s with %s and the profiles %s", keys, config.path, config.settings, config.profiles)
+                        .isEqualTo(imported(config, "optional:consul:127.0.0.1:" + consul.port + config.path));
             });
         }
     }

@@ -22,6 +22,10 @@ final class GeneratedConfig {
     final String profiles;
     final String application;
     final boolean importsInFile;
+
+    /** What follows the address in the import. */
+    final String path;
+
     private final RandomGenerator random;
     private final String format;
     private int values;
@@ -32,9 +36,10 @@ final class GeneratedConfig {
         profiles = pick("", "prod", "prod,eu", "eu,prod");
         application = pick("shop", "shop", "application", "");
         importsInFile = random.nextInt(4) > 0;
+        path = pick("", "", "", "", "/", "/config/shop", "/team/common;/config/shop;/store");
         settings.put("format", format);
         maybe("prefixes", "config,team", "team,config", "config,team,config", "config,");
-        maybe("profile-separator", "-", "::");
+        maybe("profile-separator", "-", "::", format.equals("KEY_VALUE") ? "," : "/");
         maybe("default-context", "common", "shop");
         maybe("name", "store");
         maybe("data-key", "settings");
@@ -91,6 +96,7 @@ final class GeneratedConfig {
     static Map<String, Object> valuesIn(Environment environment) {
         Map<String, Object> seen = new TreeMap<>();
         NAMES.forEach(name -> seen.put(name, String.valueOf(environment.getProperty(name))));
+        PROFILES.forEach(profile -> seen.put(profile, environment.containsProperty(profile + ".data")));
         Binder binder = Binder.get(environment);
         seen.put("list", binder.bind("x.list", Bindable.listOf(String.class)).orElseGet(List::of));
         seen.put("relaxed", binder.bind("x.max-size", String.class).orElseGet(() -> ""));

@@ -12,9 +12,11 @@ import dev.cairn.junit5.EtcdTest;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -23,11 +25,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.context.config.annotation.RefreshScope;
 import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -79,6 +83,26 @@ class RefreshTest {
         @Bean
         SimpleMeterRegistry meters() {
             return new SimpleMeterRegistry();
+        }
+    }
+
+    @ConfigurationProperties("fixed")
+    record Fixed(int limit) {}
+
+    @EnableConfigurationProperties(Fixed.class)
+    static class Immutable {}
+
+    /** Has the name and the property of the gateway's event. */
+    public static class RefreshRoutesResultEvent extends ApplicationEvent {
+        private final @Nullable Throwable failure;
+
+        RefreshRoutesResultEvent(@Nullable Throwable failure) {
+            super("gateway");
+            this.failure = failure;
+        }
+
+        public @Nullable Throwable getThrowable() {
+            return failure;
         }
     }
 
@@ -165,6 +189,51 @@ class RefreshTest {
             assertThat(limits(application)).containsOnly(6);
             assertThat(meter(application, "etcd.config.failing")).isZero();
             assertThat(log).doesNotContain("s3cret", "-5 is");
+        }
+    }
+
+    @Test
+    void shouldRefuseAValueThatWouldFailTheNextStart(EmbeddedEtcd etcd, CapturedOutput log) {
+        try (var application = CloudApplication.start(etcd, Immutable.class, IMPORT)) {
+            etcd.client().put("config/shop/fixed/limit", "5");
+            await().until(() -> log.getAll().contains("under fixed take effect at the next start"));
+            etcd.client().put("config/shop/fixed/limit", "s3cret");
+            await().until(() -> error(application).contains("fixed.limit"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "fixed"})
+    void shouldLogNoValueThatFailsTheStart(String bean, EmbeddedEtcd etcd, CapturedOutput log) {
+        Class<?> beans = bean.equals("a") ? Limits.class : Immutable.class;
+        assertThatThrownBy(() -> CloudApplication.start(etcd, beans, IMPORT, bean + ".limit=local"));
+        assertThat(log).as("Spring's report of a value from elsewhere").contains("\"local\"");
+
+        etcd.client().put("config/shop/" + bean + "/limit", "s3cret");
+        assertThatThrownBy(() -> CloudApplication.start(etcd, beans, IMPORT));
+        assertThat(log).doesNotContain("s3cret").contains("The property " + bean + ".limit");
+    }
+
+    @Test
+    void shouldBeDownWhileAGatewayRefusesItsRoutes(EmbeddedEtcd etcd) {
+        try (var application = CloudApplication.start(etcd, Limits.class, IMPORT)) {
+            application.publishEvent(new RefreshRoutesResultEvent(new IllegalArgumentException("s3cret")));
+            application.getBean(ContextRefresher.class).refresh();
+            assertThat(error(application)).contains("routes").doesNotContain("s3cret");
+
+            application.publishEvent(new RefreshRoutesResultEvent(null));
+            assertThat(meter(application, "etcd.config.failing")).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldBeDownIfItsWatchConfirmsNothing(boolean watches, EmbeddedEtcd etcd) {
+        try (var application =
+                CloudApplication.start(etcd, IMPORT, "spring.cloud.etcd.config.watch.enabled=" + watches)) {
+            ConfigImport imported = application.getBean(ConfigRefresher.class).imported;
+            assertThat(imported.problemAt(Duration.ofSeconds(20))).isNull();
+            assertThat(imported.problemAt(Duration.ofMinutes(1)) != null).isEqualTo(watches);
         }
     }
 

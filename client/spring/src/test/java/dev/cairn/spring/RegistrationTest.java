@@ -22,6 +22,8 @@ import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.serviceregistry.Registration;
 import org.springframework.context.annotation.Bean;
 
@@ -83,10 +85,33 @@ class RegistrationTest {
                 database.status = sick;
                 await().until(() -> !isOffered(etcd));
                 database.status = () -> Status.UP;
-                if (hanging.getNumberOfDependents() > 0) {
-                    hanging.complete(Status.UP);
-                }
                 await().until(() -> isOffered(etcd));
+            }
+            hanging.complete(Status.UP);
+        }
+    }
+
+    @Test
+    void shouldListTwoInstancesWithOneId(EmbeddedEtcd etcd) {
+        String id = DISCOVERY + "instance-id=shop-8080";
+        try (var _ = CloudApplication.start(etcd, PORT, id);
+                var second = CloudApplication.start(etcd, DISCOVERY + "port=8081", id)) {
+            assertThat(second.getBean(DiscoveryClient.class).getInstances("shop"))
+                    .extracting(instance -> instance.getInstanceId() + " " + instance.getPort())
+                    .containsExactly("shop-8080 8080", "shop-8080 8081");
+        }
+    }
+
+    /** A gateway makes a host of each name, and a host has no underscore. */
+    @Test
+    void shouldNameAServiceSoThatAGatewayCanCallIt(EmbeddedEtcd etcd) {
+        try (var application = CloudApplication.start(etcd, PORT, DISCOVERY + "service-name=my_shop")) {
+            DiscoveryClient discovery = application.getBean(DiscoveryClient.class);
+            assertThat(discovery.getServices()).containsExactly("my-shop");
+            for (String name : List.of("my-shop", "my_shop")) {
+                assertThat(discovery.getInstances(name))
+                        .extracting(ServiceInstance::getServiceId)
+                        .containsExactly(name);
             }
         }
     }
