@@ -44,6 +44,7 @@
     <module>server/transport</module>
     <module>server/console</module>
     <module>server/member</module>
+    <module>server/supervisor</module>
     <module>server/storage</module>
     <module>server/admin</module>
     <module>server/backup</module>
@@ -277,6 +278,11 @@
       <dependency>
         <groupId>dev.cairn</groupId>
         <artifactId>cairn-member</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.cairn</groupId>
+        <artifactId>cairn-supervisor</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -48,15 +48,10 @@ find_java() {
         consider "$candidate" "${1:-}"
         [ "$java_version" -lt "$JAVA_MIN" ] || return 0
     done
-    for candidate in /usr/lib/jvm/* /opt/java/* /usr/java/* /opt/jdk* \
-        "${HOME:-/nonexistent}"/.sdkman/candidates/java/* /Library/Java/JavaVirtualMachines/*/Contents/Home; do
-        consider "$candidate" "${1:-}"
-    done
-    if [ "$java_version" -lt "$JAVA_MIN" ] && path_java=$(command -v java); then
-        # The subshell keeps "main" as it is.
-        path_java=$(resolve_links "$path_java" && printf %s "$resolved")
-        consider "${path_java%/bin/java}" "${1:-}"
-    fi
+    # The command may be a link or a wrapper, so only the JVM knows its directory.
+    candidate=$(JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' _JAVA_OPTIONS='' java -XshowSettings:properties -version 2>&1 |
+        sed -n 's/^ *java.home = //p')
+    consider "$candidate" "${1:-}"
     [ "$java_version" -ge "$JAVA_MIN" ] ||
         die "$needed, but found ${java_full:+only }${java_full:-none}; install it, or set JAVA_HOME to its directory"
 }

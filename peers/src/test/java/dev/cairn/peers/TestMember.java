@@ -1,7 +1,6 @@
 package dev.cairn.peers;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.peers.Admission.Verdict;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.testing.Ports;

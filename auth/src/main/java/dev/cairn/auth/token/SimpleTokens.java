@@ -84,10 +84,7 @@ public final class SimpleTokens implements UserTokens {
     /** The user of a token; null when the token is unknown or expired. Counts as a use of the token. */
     public @Nullable String usernameOf(String token, long nowNanos) {
         Token held = tokens.get(token);
-        if (held == null && indexOf(token) > 0) {
-            // During a rolling upgrade, members of commit 861c6863 end a token with the index of its own entry.
-            held = tokens.get(token.substring(0, token.indexOf('.') + 1) + (indexOf(token) - 2));
-        }
+
         if (held == null || isTooOld(held, nowNanos)) {
             return null;
         }

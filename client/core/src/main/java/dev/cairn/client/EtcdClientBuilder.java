@@ -1,7 +1,7 @@
 package dev.cairn.client;
 
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.ClientTime;
+import dev.cairn.clientcore.engine.ClientTime;
 import dev.cairn.crypto.tls.ApplicationTls;
 import dev.cairn.remote.MemberUrl;
 import dev.cairn.remote.RemoteCluster;

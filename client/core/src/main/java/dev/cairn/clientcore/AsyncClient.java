@@ -21,7 +21,10 @@ import dev.cairn.client.Watch;
 import dev.cairn.client.WatchOption;
 import dev.cairn.client.WatchQuery;
 import dev.cairn.clientcore.admin.NonBlockingAdmin;
-import dev.cairn.clientcore.leases.NonBlockingLeases;
+import dev.cairn.clientcore.engine.Calls;
+import dev.cairn.clientcore.engine.Handover;
+import dev.cairn.clientcore.kv.EtcdCalls;
+import dev.cairn.clientcore.lease.NonBlockingLeases;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -127,11 +130,11 @@ record AsyncClient(ClientOperations operations) implements AsyncEtcdClient {
 
     @Override
     public AsyncLeases leases() {
-        return new NonBlockingLeases(new EngineCalls(operations.caller()));
+        return new NonBlockingLeases(new Calls(operations.caller()));
     }
 
     @Override
     public AsyncEtcdAdmin admin() {
-        return new NonBlockingAdmin(new EngineCalls(operations.caller()));
+        return new NonBlockingAdmin(new Calls(operations.caller()));
     }
 }

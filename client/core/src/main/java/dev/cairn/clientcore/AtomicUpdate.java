@@ -9,6 +9,8 @@ import dev.cairn.client.Op;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.TxnResult;
+import dev.cairn.clientcore.engine.ClientTime;
+import dev.cairn.clientcore.engine.UpdateQueues;
 import dev.cairn.clientcore.port.Backoff;
 import dev.cairn.gotext.GoDuration;
 import java.time.Duration;

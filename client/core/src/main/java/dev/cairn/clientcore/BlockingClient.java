@@ -29,7 +29,22 @@ import dev.cairn.client.Watch;
 import dev.cairn.client.WatchOption;
 import dev.cairn.client.WatchQuery;
 import dev.cairn.clientcore.admin.BlockingAdmin;
-import dev.cairn.clientcore.leases.BlockingLeases;
+import dev.cairn.clientcore.engine.Calls;
+import dev.cairn.clientcore.engine.ClientContext;
+import dev.cairn.clientcore.engine.ClientTime;
+import dev.cairn.clientcore.engine.Connection;
+import dev.cairn.clientcore.engine.Errors;
+import dev.cairn.clientcore.engine.Login;
+import dev.cairn.clientcore.engine.Scope;
+import dev.cairn.clientcore.kv.ApiMessages;
+import dev.cairn.clientcore.kv.EtcdCalls;
+import dev.cairn.clientcore.lease.BlockingLeases;
+import dev.cairn.clientcore.lease.Keeper;
+import dev.cairn.clientcore.lock.Candidate;
+import dev.cairn.clientcore.lock.LockAcquisition;
+import dev.cairn.clientcore.watch.MirrorObservation;
+import dev.cairn.clientcore.watch.Observation;
+import dev.cairn.clientcore.watch.SourceWatch;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
@@ -53,7 +68,7 @@ public final class BlockingClient implements EtcdClient {
     /** The default TTL of a session is the same as in {@code etcdctl lock}. */
     private static final long SESSION_TTL_SECONDS_DEFAULT = 10;
 
-    final ClientContext caller;
+    public final ClientContext caller;
     final ClientOperations operations;
 
     /** Creates a client without a login. */
@@ -295,12 +310,12 @@ public final class BlockingClient implements EtcdClient {
 
     @Override
     public Leases leases() {
-        return new BlockingLeases(new EngineCalls(caller));
+        return new BlockingLeases(new Calls(caller));
     }
 
     @Override
     public EtcdAdmin admin() {
-        return new BlockingAdmin(new EngineCalls(caller));
+        return new BlockingAdmin(new Calls(caller));
     }
 
     @Override

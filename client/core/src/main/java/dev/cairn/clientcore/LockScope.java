@@ -5,6 +5,7 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.Lock;
 import dev.cairn.client.LockedWork;
+import dev.cairn.clientcore.engine.ClientContext;
 import dev.cairn.gotext.GoDuration;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,32 +1,9 @@
 /**
- * Implements {@link dev.cairn.client} on a {@linkplain dev.cairn.clientcore.port transport}. Read {@code
- * TimedOperation}, {@code AsyncOperation} and {@link dev.cairn.clientcore.Connection} first.
+ * Implements {@link dev.cairn.client}. {@code BlockingClient} and {@code AsyncClient} take their operations from
+ * {@code ClientOperations}, which gives them time limits.
  *
- * <p>The layers, each of which uses only those before it:
- *
- * <ul>
- *   <li>{@code Connection} has the threads, and what all clients of a member or cluster share.
- *   <li>{@code ClientContext} adds the user and the settings of one client. {@code Call} and {@code Exchange} send its
- *       requests, and {@code EtcdCalls} names the common ones.
- *   <li>Operations of several calls: {@code Commit}, {@code RenewedLease}, {@code ResumingWatch},
- *       {@code LockAcquisition} and others.
- *   <li>{@code ClientOperations} gives them time limits, for {@code BlockingClient} and {@code AsyncClient}.
- * </ul>
- *
- * <p>The invariants:
- *
- * <ol>
- *   <li>{@code etcd-client} owns the state: attempts, timeouts, renewals, queues of locks, watches. It never blocks,
- *       reads no file and runs no code of the application, which includes the log's appenders.
- *   <li>Every other thread reaches that state by queueing a task. A thread of the application builds its request,
- *       queues it and waits, so its interrupts and errors harm only its own call.
- *   <li>{@code etcd-callback} runs the application's code. The news of a loss or a failure never waits for a thread
- *       there.
- *   <li>A future that is handed out belongs to one caller. No step of the client depends on its stages.
- *   <li>Whatever the application waits for is an {@code Activity}, and stays registered until the application is told.
- *       Closing aborts them all in one task. So does a task that throws, as soon as there is memory.
- *   <li>A lease reads as ended before its revocation is sent, and by the clock alone before the cluster lets it expire.
- * </ol>
+ * <p>Each package below uses only those before it: {@code port}, {@code engine}, {@code kv}, {@code watch},
+ * {@code lease}, {@code lock} and {@code admin}. Read {@link dev.cairn.clientcore.engine} first.
  */
 @NullMarked
 package dev.cairn.clientcore;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.Keys;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import dev.cairn.clientcore.port.Backoff;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.clientcore.port.EndpointChooser;

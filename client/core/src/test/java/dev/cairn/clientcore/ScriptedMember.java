@@ -1,5 +1,6 @@
 package dev.cairn.clientcore;
 
+import dev.cairn.clientcore.engine.Connection;
 import dev.cairn.clientcore.port.CallStream;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.clientcore.port.EndpointChooser;
@@ -13,33 +14,33 @@ import java.util.Optional;
 import java.util.Queue;
 
 /** A member whose responses a test gives one by one, and a client of it. One thread, and virtual time. */
-final class ScriptedMember implements EndpointChooser, Endpoint {
+public final class ScriptedMember implements EndpointChooser, Endpoint {
     private record Open(Object request, CallStream.Listener<Object> listener) {}
 
     private final Queue<Open> open = new ArrayDeque<>();
     private final Queue<Runnable> callbacks = new ArrayDeque<>();
     private long nanos;
-    boolean remote;
+    public boolean remote;
 
     /** Its reads may take 10,000 bytes. */
-    final Connection connection = new Connection(this, true, 40_000, () -> nanos, failure -> {}, callbacks::add);
+    public final Connection connection = new Connection(this, true, 40_000, () -> nanos, failure -> {}, callbacks::add);
 
-    final BlockingClient client = new BlockingClient(connection);
+    public final BlockingClient client = new BlockingClient(connection);
 
-    void advance(Duration time) {
+    public void advance(Duration time) {
         run();
         nanos += time.toNanos();
         run();
     }
 
-    void run() {
+    public void run() {
         for (SimulatedEngine.run(client); !callbacks.isEmpty(); SimulatedEngine.run(client)) {
             callbacks.remove().run();
         }
     }
 
     /** Answers the oldest open request with a message or a status, and returns that request. */
-    Object answer(Object response) {
+    public Object answer(Object response) {
         run();
         Open call = open.remove();
         if (response instanceof Status status) {
@@ -52,14 +53,14 @@ final class ScriptedMember implements EndpointChooser, Endpoint {
     }
 
     /** Sends a message on the oldest open stream, which stays open. */
-    void stream(Object response) {
+    public void stream(Object response) {
         run();
         open.element().listener.onReply(new Ready(response));
         run();
     }
 
     /** Lets time pass while each callback hangs for good, and returns their number. */
-    int hangCallbacksFor(Duration time) {
+    public int hangCallbacksFor(Duration time) {
         for (long second = 0; second < time.toSeconds(); second++) {
             SimulatedEngine.run(client);
             nanos += Duration.ofSeconds(1).toNanos();
@@ -74,7 +75,7 @@ final class ScriptedMember implements EndpointChooser, Endpoint {
         return remote;
     }
 
-    boolean isIdle() {
+    public boolean isIdle() {
         return open.isEmpty();
     }
 

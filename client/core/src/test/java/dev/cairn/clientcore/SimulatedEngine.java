@@ -2,6 +2,9 @@ package dev.cairn.clientcore;
 
 import dev.cairn.client.KeptKey;
 import dev.cairn.client.Lock;
+import dev.cairn.clientcore.engine.Connection;
+import dev.cairn.clientcore.lease.Keeper;
+import dev.cairn.clientcore.lock.HeldLock;
 import dev.cairn.clientcore.port.EndpointChooser;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;

@@ -111,7 +111,7 @@ class ServiceRoleTest {
         try (root;
                 var application = start(etcd, "spring.cloud.etcd.config.format=yaml")) {
             // The member learns of a new level a moment later.
-            await().until(() -> root.put("/other", "") > 0 && log.getAll().contains("DEBUG CallMeter"));
+            await().until(() -> root.put("/other", "") > 0 && log.getAll().contains("DEBUG RequestStatsLog"));
             admin.changePassword("shop", SECRET);
             application.getBean(EtcdClient.class).update("/shop/key", _ -> SECRET);
             root.commit(Txn.when(Compare.hasValue("/shop/key", SECRET)).then(Op.put("/shop/key", SECRET)));

@@ -2,7 +2,7 @@ package dev.cairn.embedded;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.lease.LeaseException;
-import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.entry.QuotaEntry;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.PrefixQuota;

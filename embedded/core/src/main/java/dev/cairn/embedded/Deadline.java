@@ -1,7 +1,7 @@
 package dev.cairn.embedded;
 
 import dev.cairn.gotext.GoDuration;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.proto.EtcdError;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.cairn.embedded;
 
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import java.time.Duration;
 import java.time.Instant;
 

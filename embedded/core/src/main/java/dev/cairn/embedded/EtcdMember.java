@@ -2,7 +2,7 @@ package dev.cairn.embedded;
 
 import dev.cairn.client.EtcdClient;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.server.EtcdServer;

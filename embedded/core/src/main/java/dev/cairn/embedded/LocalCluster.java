@@ -1,7 +1,7 @@
 package dev.cairn.embedded;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.logging.Loggers;

@@ -1,19 +1,19 @@
 package dev.cairn.embedded;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.cairn.clientcore.Connection;
-import dev.cairn.clientcore.OneTimeEvent;
-import dev.cairn.clientcore.StateListeners;
+import dev.cairn.clientcore.engine.Connection;
+import dev.cairn.clientcore.engine.OneTimeEvent;
+import dev.cairn.clientcore.engine.StateListeners;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.logging.Loggers;
-import dev.cairn.member.repair.Supervisor;
 import dev.cairn.member.stop.StartException;
 import dev.cairn.server.Supervision;
+import dev.cairn.supervisor.Supervisor;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.threads.OutOfMemory;
 import dev.cairn.threads.ThreadOwner;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;

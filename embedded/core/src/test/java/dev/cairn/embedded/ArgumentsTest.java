@@ -11,7 +11,7 @@ import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.WatchOption;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

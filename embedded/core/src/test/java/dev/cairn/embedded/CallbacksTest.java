@@ -18,7 +18,7 @@ import dev.cairn.client.Page;
 import dev.cairn.client.Query;
 import dev.cairn.client.Watch;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import dev.cairn.clientcore.port.EndpointChooser;
 import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.etcdserverpb.PutRequest;

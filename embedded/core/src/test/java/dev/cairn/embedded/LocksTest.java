@@ -20,7 +20,7 @@ import dev.cairn.client.Txn;
 import dev.cairn.client.TxnResult;
 import dev.cairn.client.Watch;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import dev.cairn.proto.v3lockpb.LockGrpc;
 import dev.cairn.proto.v3lockpb.LockRequest;
 import dev.cairn.proto.v3lockpb.LockResponse;

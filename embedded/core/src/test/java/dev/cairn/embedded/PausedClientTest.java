@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Future;

@@ -2,7 +2,7 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.proto.EtcdError;
 import java.util.ArrayList;
 import java.util.List;

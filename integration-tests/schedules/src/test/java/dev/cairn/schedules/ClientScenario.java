@@ -9,7 +9,7 @@ import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.Lock;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.localclient.InProcessEndpoint;
 import dev.cairn.transport.inprocess.InProcessPort;

@@ -9,7 +9,7 @@ import dev.cairn.client.KeyRange;
 import dev.cairn.client.Lock;
 import dev.cairn.client.Query;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import dev.cairn.clientcore.port.Endpoint;
 import dev.cairn.clientcore.port.EndpointChooser;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.thread.FairReads;
+import dev.cairn.loops.FairReads;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -7,7 +7,7 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.KeptKey;
 import dev.cairn.clientcore.BlockingClient;
-import dev.cairn.clientcore.Connection;
+import dev.cairn.clientcore.engine.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -72,13 +72,12 @@ enum PlantedRace {
     INPUT_LEFT_BEHIND(
             Scenario.LOOPS,
             "answers",
-            new Edit(Sources.MEMBER + "thread/SharedDuty.java", "return worked || requested;", "return worked;")),
+            new Edit(Sources.LOOPS + "SharedDuty.java", "return worked || requested;", "return worked;")),
     /** A thread goes to sleep without a last look for work. */
     LOST_WAKE_UP(
             Scenario.LOOPS,
             "answers",
-            new Edit(
-                    Sources.MEMBER + "thread/DutyThread.java", "if (round() == 0 && !stopping) {", "if (!stopping) {")),
+            new Edit(Sources.LOOPS + "DutyThread.java", "if (round() == 0 && !stopping) {", "if (!stopping) {")),
     PROPOSAL_AFTER_STOP(
             Scenario.STOP,
             "answers",
@@ -109,7 +108,7 @@ enum PlantedRace {
             Scenario.BACKUP_GAP,
             "segments in the bucket",
             new Edit(
-                    "server/backup/src/main/java/dev/cairn/backup/schedule/SegmentUploads.java",
+                    "server/backup/src/main/java/dev/cairn/backup/upload/SegmentUploads.java",
                     "archive != null && mayFill",
                     "archive != null && archive.filler().isIdle()")),
 
@@ -117,12 +116,9 @@ enum PlantedRace {
     LANE_LEFT_BEHIND(
             Scenario.READS,
             "reads that ran",
+            new Edit(Sources.LOOPS + "FairReads.java", "ready.remove(lane);", "boolean was = ready.remove(lane);"),
             new Edit(
-                    Sources.MEMBER + "thread/FairReads.java",
-                    "ready.remove(lane);",
-                    "boolean was = ready.remove(lane);"),
-            new Edit(
-                    Sources.MEMBER + "thread/FairReads.java",
+                    Sources.LOOPS + "FairReads.java",
                     "lane.clockNanos += tookNanos;\n            offer(lane);",
                     "if (was) { offer(lane); }")),
     /** A ticket that was cancelled just before it joined the queue is granted, and nobody releases it. */
@@ -185,9 +181,9 @@ enum PlantedRace {
     LOCK_DURING_CLOSE(
             Scenario.CLIENT,
             "keys left|held after the TTL",
-            new Edit(Sources.CLIENT + "Connection.java", "thread.execute(() -> closed = true);", ""),
+            new Edit(Sources.CLIENT + "engine/Connection.java", "thread.execute(() -> closed = true);", ""),
             new Edit(
-                    Sources.CLIENT + "Connection.java",
+                    Sources.CLIENT + "engine/Connection.java",
                     "thread.stop();",
                     "closed = true; endAll(Activity::abort); thread.stop();")),
     /** A caller looks whether the client thread runs before it queues its task. */
@@ -195,7 +191,7 @@ enum PlantedRace {
             Scenario.CLIENT,
             "on Fray",
             new Edit(
-                    Sources.CLIENT + "ClientThread.java",
+                    Sources.CLIENT + "engine/ClientThread.java",
                     "tasks.add(task);\n        if (stopped) {",
                     "boolean was = stopped; tasks.add(task); if (was) {")),
 
@@ -204,7 +200,7 @@ enum PlantedRace {
             Scenario.KEPT_KEY,
             "after the close",
             new Edit(
-                    Sources.CLIENT + "Keeper.java",
+                    Sources.CLIENT + "lease/Keeper.java",
                     "lease = granted;\n            if (closed) {",
                     "lease = granted; if (false) {")),
 
@@ -212,9 +208,9 @@ enum PlantedRace {
     OPENED_IN_CLOSED_SCOPE(
             Scenario.DERIVED_CLIENT,
             "closed client's work|keys left|on Fray|no end after",
-            new Edit(Sources.CLIENT + "Connection.java", "closed || scope.isClosed()", "closed"),
+            new Edit(Sources.CLIENT + "engine/Connection.java", "closed || scope.isClosed()", "closed"),
             new Edit(
-                    Sources.CLIENT + "ClientContext.java",
+                    Sources.CLIENT + "engine/ClientContext.java",
                     "() -> connection.start(activity, scope)",
                     "scope.isClosed() ? activity::abort : () -> connection.start(activity, scope)")),
 
@@ -242,6 +238,7 @@ enum PlantedRace {
         static final String IN_PROCESS = "server/transport/src/main/java/dev/cairn/transport/inprocess/";
         static final String CLIENT = "client/core/src/main/java/dev/cairn/clientcore/";
         static final String REMOTE = "client/core/src/main/java/dev/cairn/remote/";
+        static final String LOOPS = "support/runtime/src/main/java/dev/cairn/loops/";
         static final String MEMBER = "server/member/src/main/java/dev/cairn/member/";
     }
 

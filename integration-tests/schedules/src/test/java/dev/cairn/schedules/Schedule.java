@@ -1,7 +1,7 @@
 package dev.cairn.schedules;
 
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.threads.ThreadOwner;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package dev.cairn.schedules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.member.loop.LogLoop;
 import dev.cairn.member.loop.LoopThreads;
 import dev.cairn.member.loop.MemberLoops;
@@ -11,7 +11,7 @@ import dev.cairn.member.loop.Proposals;
 import dev.cairn.member.loop.RaftControl;
 import dev.cairn.member.loop.ReadIndexQueue;
 import dev.cairn.member.loop.StatusBoard;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;

@@ -2,7 +2,7 @@ package dev.cairn.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.thread.DutyThread;
+import dev.cairn.loops.DutyThread;
 import dev.cairn.mvcc.StoreLimits;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;

@@ -1,8 +1,8 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.entry.QuotaEntry;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;

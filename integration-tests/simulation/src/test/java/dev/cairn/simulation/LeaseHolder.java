@@ -1,7 +1,7 @@
 package dev.cairn.simulation;
 
 import dev.cairn.lease.LeaseException;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.simulation.plan.Weights;
 import dev.cairn.testing.history.Request;
 import dev.cairn.testing.history.Response;

@@ -1,12 +1,12 @@
 package dev.cairn.simulation;
 
 import dev.cairn.lease.Lessor;
+import dev.cairn.loops.QueueView;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.Replication;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.loop.StatusBoard;
-import dev.cairn.member.thread.QueueView;
+import dev.cairn.member.request.Completion;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.EventListener;

@@ -1,11 +1,11 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.PutRequest;

@@ -1,15 +1,15 @@
 package dev.cairn.simulation;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.repair.Presence;
-import dev.cairn.member.repair.RepairRecord;
-import dev.cairn.member.repair.ReplaceRequest;
-import dev.cairn.member.repair.ReplaceResponse;
-import dev.cairn.member.thread.Duty;
+import dev.cairn.loops.Duty;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;
+import dev.cairn.supervisor.protocol.Presence;
+import dev.cairn.supervisor.protocol.RepairRecord;
+import dev.cairn.supervisor.protocol.ReplaceRequest;
+import dev.cairn.supervisor.protocol.ReplaceResponse;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.raft.PeerProgress;
 import dev.cairn.testing.history.Request;
 import java.util.Collection;

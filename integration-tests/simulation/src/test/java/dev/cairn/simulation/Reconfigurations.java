@@ -1,11 +1,11 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
 import dev.cairn.raft.message.ConfChangeType;
 import java.util.ArrayList;
 import java.util.List;

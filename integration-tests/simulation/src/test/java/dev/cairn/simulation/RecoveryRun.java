@@ -2,11 +2,11 @@ package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.guard.DirectoryIdFile;
 import dev.cairn.member.guard.SupersededClusters;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
 import dev.cairn.member.stop.StartException;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;

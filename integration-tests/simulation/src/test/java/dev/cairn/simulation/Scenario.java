@@ -61,7 +61,7 @@ enum Scenario {
         return switch (this) {
             case ANY, STORM, CHANGES, RETURNS, LOSSES, JOINS -> new Simulation(seed, bug, this).run(rounds);
             case MISHAPS -> MishapRun.compare(seed, bug);
-            case HISTORIES -> new HistoryRun(seed).run();
+            case HISTORIES -> new DivergenceRun(seed).run();
             case RECOVERIES -> new RecoveryRun(seed).run();
         };
     }

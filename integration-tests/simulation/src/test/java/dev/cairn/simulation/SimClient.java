@@ -1,7 +1,7 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.MessageLite;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.DeleteRangeResponse;

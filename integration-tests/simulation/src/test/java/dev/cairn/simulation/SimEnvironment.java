@@ -2,23 +2,24 @@ package dev.cairn.simulation;
 
 import dev.cairn.cluster.peer.ForwardedLeases;
 import dev.cairn.lease.Lessor;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.MemberLimits;
 import dev.cairn.member.Replication;
-import dev.cairn.member.api.LeaderLessor;
-import dev.cairn.member.api.LeaseRenewals;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.guard.MessageFilter;
+import dev.cairn.member.lease.LeaderLessor;
+import dev.cairn.member.lease.LeaseRenewals;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.snapshot.ReceivedStores;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.member.version.VersionMonitor;
 import dev.cairn.raft.message.Message;
 import dev.cairn.simulation.SimThreads.Loop;
+import dev.cairn.supervisor.replacement.Replacements;
 import dev.cairn.threads.ThreadOwner;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -29,7 +30,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** What the core of a simulated member takes from outside. The core calls it while its process is still being built. */
-final class SimEnvironment implements MemberEnvironment {
+final class SimEnvironment implements MemberEnvironment, Replacements.Host {
     private static final long INSTALL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(400);
 
     private final World world;

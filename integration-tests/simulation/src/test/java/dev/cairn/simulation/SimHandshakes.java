@@ -1,13 +1,13 @@
 package dev.cairn.simulation;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.guard.DirectoryGuard;
 import dev.cairn.member.guard.DirectoryIdFile;
 import dev.cairn.member.guard.PeerAdmission;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.thread.Duty;
 import dev.cairn.peers.Admission.Verdict;
 import dev.cairn.peers.Claims;
 import dev.cairn.peers.Introduction;

@@ -1,7 +1,7 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.lease.KeepAliveStreams;
+import dev.cairn.member.request.Completion;
 import dev.cairn.proto.EtcdError;
 import java.util.ArrayDeque;
 import java.util.Queue;

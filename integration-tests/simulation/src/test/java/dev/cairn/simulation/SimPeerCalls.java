@@ -1,7 +1,7 @@
 package dev.cairn.simulation;
 
 import dev.cairn.cluster.peer.PeerCalls;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.transport.http.HttpRequest;
 import java.time.Duration;

@@ -3,6 +3,7 @@ package dev.cairn.simulation;
 import dev.cairn.cluster.peer.LeaseForwarding;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.access.TokenProviders;
@@ -15,8 +16,6 @@ import dev.cairn.member.loop.ReadIndexQueue;
 import dev.cairn.member.loop.StatusBoard;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.meter.MemberMeter;
-import dev.cairn.member.repair.Supervisor;
-import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.store.MvccStore;
@@ -24,6 +23,8 @@ import dev.cairn.raft.RaftStatus;
 import dev.cairn.simulation.SimThreads.Loop;
 import dev.cairn.simulation.plan.Losses;
 import dev.cairn.storage.install.IncomingSnapshots;
+import dev.cairn.supervisor.Supervisor;
+import dev.cairn.supervisor.replacement.RepairService;
 import dev.cairn.transport.http.Router;
 import dev.cairn.watch.WatchHub;
 import java.io.IOException;
@@ -62,6 +63,7 @@ final class SimProcess {
     final ApplyLoop apply;
     final IncomingSnapshots incoming;
     final MemberCore core;
+    final RepairService repairs;
     final SimThreads threads;
     final SimServices services;
     final MemberChecks checks;
@@ -96,12 +98,14 @@ final class SimProcess {
         used = Supervisor.isUsed(store);
         incoming = machine.storage().incoming(boot);
         calls = new SimPeerCalls(world, this);
+        var environment = new SimEnvironment(world, machine, this, chance);
         core = new MemberCore(
                 config,
                 boot,
                 TokenProviders.none(),
                 new MemberMeter(world.metrics(), machine.id(), config),
-                new SimEnvironment(world, machine, this, chance));
+                environment);
+        repairs = new RepairService(config, core, boot.walDirectory(), world.metrics().repair, environment);
         cluster = core.replication().cluster();
         status = core.replication().status();
         proposals = core.replication().proposals();
@@ -140,6 +144,7 @@ final class SimProcess {
         threads.slot(Loop.FLUSH).start(core.flushing());
         threads.slot(Loop.WATCH).start(List.of(core.watching()));
         List<Duty> duties = new ArrayList<>(core.duties());
+        duties.addAll(repairs.duties());
         duties.add(core.stallHandOver(this::logBusyNanos, () -> 0));
         duties.addAll(world.bug().dutiesOf(this));
         if (handshakes != null) {

@@ -1,7 +1,7 @@
 package dev.cairn.simulation;
 
 import dev.cairn.member.MemberCore;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.PostponedRanges;
 import dev.cairn.mvcc.range.StoreResponse;

@@ -1,6 +1,6 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.thread.Duty;
+import dev.cairn.loops.Duty;
 import dev.cairn.virtual.VirtualClock;
 import java.util.List;
 import java.util.function.BooleanSupplier;

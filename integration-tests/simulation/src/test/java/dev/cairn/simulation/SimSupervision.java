@@ -1,14 +1,14 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.repair.BootstrapPlan;
-import dev.cairn.member.repair.Presence;
-import dev.cairn.member.repair.Refusal;
-import dev.cairn.member.repair.Repair;
-import dev.cairn.member.repair.ReplaceRequest;
-import dev.cairn.member.repair.ReplaceResponse;
-import dev.cairn.member.repair.Supervisor;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.stop.StartException;
-import dev.cairn.member.thread.Duty;
+import dev.cairn.supervisor.Repair;
+import dev.cairn.supervisor.Supervisor;
+import dev.cairn.supervisor.protocol.BootstrapPlan;
+import dev.cairn.supervisor.protocol.Presence;
+import dev.cairn.supervisor.protocol.Refusal;
+import dev.cairn.supervisor.protocol.ReplaceRequest;
+import dev.cairn.supervisor.protocol.ReplaceResponse;
 import dev.cairn.telemetry.metrics.RepairMetrics;
 import java.io.IOException;
 import java.util.List;
@@ -118,7 +118,7 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
                 respond.accept(null);
             } else {
                 process.execute(
-                        () -> process.core.replacements().serve(request, member -> true, true, respond::accept));
+                        () -> process.repairs.replacements().serve(request, member -> true, true, respond::accept));
             }
         };
         call(peer, TIMEOUT_NANOS, serve, answer -> {
@@ -141,7 +141,7 @@ final class SimSupervision implements Duty, Supervisor.Host, Repair.Transport {
         SimProcess process = peer.process();
         SimSupervision main = peer.supervision();
         if (process != null) {
-            process.execute(() -> respond.accept(process.core.replacements().presence()));
+            process.execute(() -> respond.accept(process.repairs.replacements().presence()));
         } else {
             respond.accept(main != null && main.listening ? main.supervisor.presence() : null);
         }

@@ -1,11 +1,11 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.PeerActivity;
 import dev.cairn.member.membership.Reconfiguration;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.range.StoreResponse;
 import java.time.Clock;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 package dev.cairn.simulation;
 
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.raft.message.ConfChangeType;
 import dev.cairn.simulation.plan.ExtraLoad;

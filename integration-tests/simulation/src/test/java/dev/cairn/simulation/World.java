@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param initialMembers empty if the members find their cluster by themselves
  * @param losses null in a run without them
  * @param calm whether the faults have ended
- * @param mishaps whether the run is a {@link MishapRun} or a {@link HistoryRun}
+ * @param mishaps whether the run is a {@link MishapRun} or a {@link DivergenceRun}
  * @param checked whether the run stays within the assumptions of Raft, so that its invariants hold
  */
 record World(

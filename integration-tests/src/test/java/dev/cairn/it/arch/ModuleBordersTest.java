@@ -53,20 +53,21 @@ class ModuleBordersTest {
             transport: config http2
             console: transport
             member: wal peers lease watch auth telemetry
+            supervisor: member
             storage: member bbolt
             admin: member
             backup: storage
             s3: backup
             rpc: storage admin transport
-            cluster: storage transport
+            cluster: supervisor storage transport
             v2: rpc cluster
             server: v2 backup console
             training: server
             proxy: peers telemetry transport
             """;
 
-    private static final List<String> SUPPORT =
-            List.of("threads", "gotext", "files", "json", "crypto", "jdk", "dns", "failpoint", "incident", "memory");
+    private static final List<String> SUPPORT = List.of(
+            "threads", "loops", "gotext", "files", "json", "crypto", "jdk", "dns", "failpoint", "incident", "memory");
     private static final Map<String, Set<String>> ALLOWED = allowed();
 
     static final JavaClasses CLASSES = new ClassFileImporter()

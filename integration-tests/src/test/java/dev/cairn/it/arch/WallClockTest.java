@@ -39,11 +39,11 @@ class WallClockTest {
             List.of(
                     "LineEncoder",
                     "OutputAppender",
-                    "CallMeter",
+                    "RequestStatsLog",
                     "CallTrace",
                     "StorageMeter",
                     "AuditRecord",
-                    "AuditedCall",
+                    "CallAudit",
                     "AuditedRequest",
                     "MemberV3Store"),
             "a date in a response, and its comparison with that of a peer",
@@ -81,7 +81,7 @@ class WallClockTest {
             "the expiration of v2 keys, which is a date in that API",
             List.of("SystemClocks", "ExpiredDirectorySweep", "KeysApi", "WaitRequest", "WriteRequest"),
             "events that are compared between members",
-            List.of("SelfObserver", "MetricsHistory", "Replacements", "RepairRules"),
+            List.of("SelfObserver", "MetricSamples", "Replacements", "RepairRules"),
             "a number that differs between starts",
             List.of("ServerEnvironment", "Replication", "Reconfiguration"));
 

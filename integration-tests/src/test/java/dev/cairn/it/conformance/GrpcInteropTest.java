@@ -10,10 +10,8 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -74,7 +72,8 @@ class GrpcInteropTest {
     /** The format of a case in the client's help. */
     private static final Pattern CASE = Pattern.compile("^\\s+([a-z0-9_]+) ?: ", Pattern.MULTILINE);
 
-    private static final Map<Transport, InteropProcess> SERVERS = new EnumMap<>(Transport.class);
+    @SuppressWarnings("NullAway.Init") // Set before the first use.
+    private static InteropProcess server;
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // Set before the first use.
@@ -88,27 +87,22 @@ class GrpcInteropTest {
         Path key = directory.resolve("server.key");
         authority.write(directory.resolve("ca.crt"));
         Authority.write(authority.issue("server", "localhost"), certificate, key);
-        for (Transport transport : Transport.values()) {
-            SERVERS.put(transport, InteropProcess.start(transport, directory, certificate, key));
-        }
+        server = InteropProcess.start(directory, certificate, key);
     }
 
     @AfterAll
     static void stop() {
-        SERVERS.values().forEach(InteropProcess::close);
-        SERVERS.clear();
+        server.close();
     }
 
     static Stream<Arguments> cases() {
-        return Stream.of(Transport.values())
-                .flatMap(transport -> Stream.of(false, true)
-                        .flatMap(secure -> CASES.stream().map(name -> Arguments.of(transport, secure, name))));
+        return Stream.of(false, true).flatMap(secure -> CASES.stream().map(name -> Arguments.of(secure, name)));
     }
 
-    @ParameterizedTest(name = "{0}, TLS {1}, {2}")
+    @ParameterizedTest(name = "TLS {0}, {1}")
     @MethodSource("cases")
-    void shouldWorkWithAnotherImplementation(Transport transport, boolean secure, String name) {
-        InteropProcess server = Objects.requireNonNull(SERVERS.get(transport));
+    void shouldWorkWithAnotherImplementation(boolean secure, String name) {
+
         List<String> command = new ArrayList<>(List.of(
                 Programs.real("grpc-interop-client").toString(),
                 "--test_case=" + name,

@@ -3,9 +3,9 @@ package dev.cairn.it.conformance;
 import java.util.Map;
 
 /**
- * The cases of h2spec that do not pass, by the names of {@link H2Spec#await}, each with its reason. The exceptions of
- * our transport concern requests that a gRPC server rejects immediately; the same cases pass when the requests are
- * calls. The exceptions of grpc-java are bugs of that library, which are not fixed here.
+ * The cases of h2spec that do not pass, by the names of {@link H2Spec#await}, each with its reason. They
+ * concern requests that a gRPC server rejects immediately; the same cases pass when the requests are
+ * calls.
  */
 final class H2SpecExceptions {
     private static final String REFUSED =
@@ -16,7 +16,8 @@ final class H2SpecExceptions {
     private static final String NO_LENGTH =
             "a request that is not of gRPC's content type is answered with 415 at once, and its data, of whatever length, is not waited for";
 
-    private static final Map<String, String> OURS = Map.of(
+    /** The port serves no pages over HTTP/2 without TLS. */
+    static final Map<String, String> WITHOUT_TLS = Map.of(
             "generic/2, Sends a WINDOW_UPDATE frame on half-closed (remote) stream",
             REFUSED,
             "generic/2, Sends a PRIORITY frame on half-closed (remote) stream",
@@ -41,43 +42,5 @@ final class H2SpecExceptions {
                     + " sum of the multiple DATA frames payload length",
             NO_LENGTH);
 
-    private static final String ANSWERS_INCOMPLETE =
-            "grpc-java does not see that the request is malformed, and answers what it has of it, or never";
-
-    private static final Map<String, String> STOCK = Map.of(
-            "http2/5.1, closed: Sends a HEADERS frame",
-                    "grpc-java treats it as an error of the stream, where the RFC ends the connection",
-            "http2/5.1.1, Sends stream identifier that is numerically smaller than previous",
-                    "grpc-java ignores it, where the RFC ends the connection",
-            "http2/8.1.2.3, Sends a HEADERS frame with empty \":path\" pseudo-header field", ANSWERS_INCOMPLETE,
-            "http2/8.1.2.3, Sends a HEADERS frame that omits \":method\" pseudo-header field", ANSWERS_INCOMPLETE,
-            "http2/8.1.2.3, Sends a HEADERS frame that omits \":scheme\" pseudo-header field", ANSWERS_INCOMPLETE,
-            "http2/8.1.2.3, Sends a HEADERS frame that omits \":path\" pseudo-header field", ANSWERS_INCOMPLETE);
-
-    /**
-     * The result depends on which of two actions grpc-java does first, and therefore on the timing of the received
-     * bytes.
-     */
-    private static final Map<String, String> STOCK_SOMETIMES = Map.of(
-            "generic/2, Sends a RST_STREAM frame on half-closed (remote) stream",
-                    "grpc-java measures the connection with a ping of its own, which h2spec takes for the answer to its",
-            "http2/5.1, half closed (remote): Sends a HEADERS frame",
-                    "grpc-java names another error while its answer is on its way");
-
     private H2SpecExceptions() {}
-
-    /**
-     * @param refused whether the requests are of a kind that this port does not serve: pages over HTTP/2 without TLS
-     */
-    static Map<String, String> always(Transport transport, boolean refused) {
-        return switch (transport) {
-            case OURS -> refused ? OURS : Map.of();
-            case STOCK -> STOCK;
-        };
-    }
-
-    /** Cases that pass only sometimes. */
-    static Map<String, String> sometimes(Transport transport) {
-        return transport == Transport.STOCK ? STOCK_SOMETIMES : Map.of();
-    }
 }

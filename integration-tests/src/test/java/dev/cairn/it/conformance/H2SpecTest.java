@@ -7,7 +7,6 @@ import dev.cairn.it.process.ServerProcess;
 import dev.cairn.testing.Ports;
 import dev.cairn.testing.tls.Authority;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
@@ -16,16 +15,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs h2spec against both transports of the client port in three ways: against a server, with and without TLS, and
+ * Runs h2spec against the client port in three ways: against a server, with and without TLS, and
  * against gRPC calls. h2spec only sends plain requests, which a gRPC server rejects immediately, so that the stream has
  * ended before a case can test it. With a {@link CallProxy} in between, the same cases test the streams of calls.
  *
@@ -40,12 +38,10 @@ class H2SpecTest {
     private static final String STREAMS = "--max-concurrent-streams=100";
 
     /** The target of a run. */
-    record Way(Transport transport, Kind kind) {
-        enum Kind {
-            SERVER,
-            SERVER_WITH_TLS,
-            CALLS
-        }
+    enum Way {
+        SERVER,
+        SERVER_WITH_TLS,
+        CALLS
     }
 
     private static final Map<Way, H2Spec> RUNS = new LinkedHashMap<>();
@@ -61,24 +57,22 @@ class H2SpecTest {
         Path certificate = directory.resolve("server.crt");
         Path key = directory.resolve("server.key");
         Authority.write(new Authority().issue("server", "localhost"), certificate, key);
-        for (Transport transport : Transport.values()) {
-            Path own = Files.createDirectories(directory.resolve(transport.name()));
-            ServerProcess server = opened(ServerProcess.prepare(Programs.ours(), own)
-                    .withJavaOptions(transport.option())
-                    .reserve());
-            int securePort = Ports.next();
-            server.withFlags(
-                            STREAMS,
-                            "--listen-client-urls=" + server.clientUrl() + ",https://127.0.0.1:" + securePort,
-                            "--cert-file=" + certificate,
-                            "--key-file=" + key)
-                    .start();
-            run(transport, Way.Kind.SERVER, server.clientPort(), "/");
-            run(transport, Way.Kind.SERVER_WITH_TLS, securePort, "/");
-            InteropProcess calls = opened(InteropProcess.start(transport, own, certificate, key, STREAMS));
-            CallProxy proxy = opened(CallProxy.start(calls.port(false)));
-            run(transport, Way.Kind.CALLS, proxy.port(), "/" + InteropService.GREETER + "/" + InteropService.GREET);
-        }
+
+        ServerProcess server =
+                opened(ServerProcess.prepare(Programs.ours(), directory).reserve());
+
+        int securePort = Ports.next();
+        server.withFlags(
+                        STREAMS,
+                        "--listen-client-urls=" + server.clientUrl() + ",https://127.0.0.1:" + securePort,
+                        "--cert-file=" + certificate,
+                        "--key-file=" + key)
+                .start();
+        run(Way.SERVER, server.clientPort(), "/");
+        run(Way.SERVER_WITH_TLS, securePort, "/");
+        InteropProcess calls = opened(InteropProcess.start(directory, certificate, key, STREAMS));
+        CallProxy proxy = opened(CallProxy.start(calls.port(false)));
+        run(Way.CALLS, proxy.port(), "/" + InteropService.GREETER + "/" + InteropService.GREET);
     }
 
     private static <T extends AutoCloseable> T opened(T resource) {
@@ -86,10 +80,10 @@ class H2SpecTest {
         return resource;
     }
 
-    private static void run(Transport transport, Way.Kind kind, int port, String path) {
-        H2Spec run = H2Spec.start(port, kind == Way.Kind.SERVER_WITH_TLS, path, directory);
+    private static void run(Way way, int port, String path) {
+        H2Spec run = H2Spec.start(port, way == Way.SERVER_WITH_TLS, path, directory);
         OPENED.add(run::kill);
-        RUNS.put(new Way(transport, kind), run);
+        RUNS.put(way, run);
     }
 
     @AfterAll
@@ -101,30 +95,21 @@ class H2SpecTest {
         OPENED.clear();
     }
 
-    static Stream<Way> ways() {
-        return Stream.of(Transport.values())
-                .flatMap(transport -> Stream.of(Way.Kind.values()).map(kind -> new Way(transport, kind)));
-    }
-
     @ParameterizedTest(name = "{0}")
-    @MethodSource("ways")
+    @EnumSource
     void shouldConform(Way way) {
         Map<String, H2Spec.Outcome> outcomes =
                 Objects.requireNonNull(RUNS.get(way)).await();
         assertThat(outcomes).as("cases of h2spec").hasSize(CASES);
-        Map<String, String> always = H2SpecExceptions.always(way.transport(), way.kind() == Way.Kind.SERVER);
-        Map<String, String> sometimes = H2SpecExceptions.sometimes(way.transport());
+        Map<String, String> exceptions = way == Way.SERVER ? H2SpecExceptions.WITHOUT_TLS : Map.of();
         Map<String, String> wrong = new TreeMap<>();
         outcomes.forEach((name, outcome) -> {
             boolean passed = outcome.kind() == H2Spec.Outcome.Kind.PASSED;
-            if (passed == always.containsKey(name) && !sometimes.containsKey(name)) {
+            if (passed == exceptions.containsKey(name)) {
                 wrong.put(name, passed ? "passes, and stands among the exceptions" : outcome.toString());
             }
         });
         assertThat(wrong).isEmpty();
-        assertThat(outcomes.keySet())
-                .as("exceptions are cases of h2spec")
-                .containsAll(always.keySet())
-                .containsAll(sometimes.keySet());
+        assertThat(outcomes.keySet()).as("exceptions are cases of h2spec").containsAll(exceptions.keySet());
     }
 }

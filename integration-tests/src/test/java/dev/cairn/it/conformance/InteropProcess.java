@@ -21,10 +21,9 @@ final class InteropProcess implements AutoCloseable {
         this.securePort = securePort;
     }
 
-    static InteropProcess start(Transport transport, Path directory, Path certificate, Path key, String... flags) {
+    static InteropProcess start(Path directory, Path certificate, Path key, String... flags) {
         List<String> command = new ArrayList<>(List.of(
                 ProcessHandle.current().info().command().orElse("java"),
-                transport.option(),
                 "-Xmx256m",
                 "-XX:TieredStopAtLevel=1",
                 "-cp",

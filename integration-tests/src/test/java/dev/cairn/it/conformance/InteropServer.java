@@ -3,9 +3,9 @@ package dev.cairn.it.conformance;
 import dev.cairn.config.CommandLine;
 import dev.cairn.config.Outcome;
 import dev.cairn.memory.MemoryPlan;
+import dev.cairn.transport.eventloop.EventLoops;
 import dev.cairn.transport.http.Router;
-import dev.cairn.transport.net.ClientPort;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.listen.ClientPort;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import java.io.IOException;
@@ -18,8 +18,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Runs the server's client port, set up like in the server, with {@link InteropService} instead of etcd's services. It
- * is a separate process because the transport is chosen once per process. Accepts the server's flags, prints the port
+ * Runs the server's client port, set up like in the server, with {@link InteropService} instead of etcd's services.
+ * Accepts the server's flags, prints the port
  * of each client URL on its own line, and exits when its standard input is closed.
  */
 final class InteropServer {

@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.dns.SharedLookups;
 import dev.cairn.dns.SystemNames;
-import dev.cairn.member.repair.PresenceRound.Verdict;
 import dev.cairn.peers.Admission;
 import dev.cairn.peers.Claims;
 import dev.cairn.peers.Introduction;

@@ -5,7 +5,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.server.ListeningMember;
 import dev.cairn.server.ProcessControl;
 import dev.cairn.server.ServerCommand;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,7 @@ package dev.cairn.it.process;
 
 import dev.cairn.server.ListeningMember;
 import dev.cairn.threads.ThreadOwner;
-import dev.cairn.transport.net.LeakCheck;
+import dev.cairn.transport.listen.LeakCheck;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
 import io.grpc.netty.shaded.io.netty.util.ResourceLeakDetector;
 import java.io.IOException;

@@ -333,7 +333,7 @@ public final class CommandLine {
         // Nothing tells whether the value is a secret, as that of ETCD_ROOT_PASSWORD is.
         ConfigNotice line = ConfigNotice.warn(
                 "unrecognized environment variable", "environment-variable", name + (value.isEmpty() ? "=" : "=***"));
-        return UnknownKeys.misspelt(name.substring(PREFIX.length()), name.contains("PEER"))
+        return MeantOption.ofVariable(name)
                 .map(Option::environmentName)
                 .filter(meant -> !meant.equals(name))
                 .map(meant -> line.with("hint", "did you mean " + meant + "?"))

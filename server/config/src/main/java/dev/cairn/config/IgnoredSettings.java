@@ -69,9 +69,7 @@ final class IgnoredSettings {
             Option<?> meant = switch (name) {
                 case "ETCD_CA_FILE" -> used.isChanged(Options.CERT_FILE) ? Options.TRUSTED_CA_FILE : null;
                 case "ETCD_PEER_CA_FILE" -> Options.PEER_TRUSTED_CA_FILE;
-                default ->
-                    UnknownKeys.misspelt(name.substring(CommandLine.PREFIX.length()), name.contains("PEER"))
-                            .orElse(null);
+                default -> MeantOption.ofVariable(name).orElse(null);
             };
             if (meant != null
                     && GUARDS.contains(meant)

@@ -21,8 +21,7 @@ const quantiles = (name) =>
     (quantile) => (sample) => (sample[name]?.count ? Number(sample[name][quantile] ?? 0) : null),
   );
 
-/** A member of an earlier release does not send these figures. */
-const footprint = (...readers) => readers.map((read) => (sample) => (sample.footprint ? read(sample.footprint) : null));
+const footprint = (...readers) => readers.map((read) => (sample) => read(sample.footprint ?? {}));
 const bytes = (name) => (figures) => Number(figures[name] ?? 0);
 const pausedMicros = ({ collection_millis = 0 }) => 1000 * collection_millis;
 const meanPauseMicros = (figures) => (figures.collections ? pausedMicros(figures) / figures.collections : null);

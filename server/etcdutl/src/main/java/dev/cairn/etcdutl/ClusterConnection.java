@@ -10,21 +10,19 @@ import dev.cairn.crypto.tls.TlsFile;
 import dev.cairn.crypto.tls.TlsPath;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.cairnpb.NoArguments;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
-import dev.cairn.transport.net.EndpointResolver;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.dial.EndpointResolver;
+import dev.cairn.transport.dial.LoginSession;
+import dev.cairn.transport.eventloop.EventLoops;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
-import io.grpc.stub.MetadataUtils;
 import java.io.Console;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -47,7 +45,6 @@ import picocli.CommandLine.Option;
 
 /** The options with which etcdctl reaches a cluster, and calls with them. Confined to the main thread. */
 final class ClusterConnection {
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     @Option(
             names = "--endpoints",
@@ -88,7 +85,7 @@ final class ClusterConnection {
 
     private final Duration defaultLimit;
     private final Map<String, EndpointResolver> resolvers = new HashMap<>();
-    private String token = "";
+    private @Nullable LoginSession session;
     private @Nullable EventLoops loops;
 
     ClusterConnection() {
@@ -155,47 +152,22 @@ final class ClusterConnection {
     }
 
     /** Logs in first if there is a user. */
-    <S extends AbstractStub<S>, R> R call(
-            ManagedChannel channel, Function<ManagedChannel, S> service, Function<S, R> request)
+    <S extends AbstractStub<S>, R> R call(ManagedChannel channel, Function<Channel, S> service, Function<S, R> request)
             throws ConfigException, CommandException {
         Duration limit = limit();
-        boolean hadToken = !token.isEmpty();
-        if (hasUser() && !hadToken) {
-            token = authenticate(channel, limit);
-        }
-        Metadata headers = new Metadata();
-        if (!token.isEmpty()) {
-            headers.put(TOKEN, token);
-        }
-        try {
-            return request.apply(service.apply(channel)
-                    .withDeadlineAfter(limit)
-                    .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)));
-        } catch (StatusRuntimeException e) {
-            if (!hadToken) {
-                throw e;
-            }
-            // The token may have expired since the last call.
-            token = "";
-            return call(channel, service, request);
-        }
+        return session()
+                .call(
+                        channel,
+                        limit,
+                        asUser -> request.apply(service.apply(asUser).withDeadlineAfter(limit)));
     }
 
-    /** Returns no token while authentication is off. etcdctl too accepts a user then. */
-    private String authenticate(ManagedChannel channel, Duration limit) throws CommandException {
-        // The time limit must not run while a person types the password.
-        AuthenticateRequest login = login();
-        try {
-            return AuthGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(limit)
-                    .authenticate(login)
-                    .getToken();
-        } catch (StatusRuntimeException e) {
-            if (EtcdError.AUTH_NOT_ENABLED.message().equals(e.getStatus().getDescription())) {
-                return "";
-            }
-            throw e;
+    /** No time limit runs while a person types the password. */
+    private synchronized LoginSession session() throws CommandException {
+        if (session == null) {
+            session = new LoginSession(hasUser() ? login() : null);
         }
+        return session;
     }
 
     private AuthenticateRequest login() throws CommandException {

@@ -2,7 +2,7 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
-import dev.cairn.member.defragment.Defragmentation;
+import dev.cairn.member.housekeeping.Defragmentation;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.snapshot.DatabaseFile;

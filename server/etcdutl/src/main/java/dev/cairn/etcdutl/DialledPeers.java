@@ -8,7 +8,7 @@ import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
 import dev.cairn.peers.PeerRoutes;
 import dev.cairn.storage.recovery.PeerReleases;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import dev.cairn.transport.tls.PeerTls;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package dev.cairn.etcdutl;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.RequestText;
+import dev.cairn.member.entry.RequestText;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.raftpb.ConfChange;
 import dev.cairn.raft.message.Entry;

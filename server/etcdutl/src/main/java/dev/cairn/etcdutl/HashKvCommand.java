@@ -3,7 +3,7 @@ package dev.cairn.etcdutl;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.etcdutl.print.TextTable;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.member.api.EtcdErrors;
+import dev.cairn.member.request.EtcdErrors;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.MvccStore;

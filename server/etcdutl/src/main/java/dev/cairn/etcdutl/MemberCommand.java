@@ -14,6 +14,7 @@ import dev.cairn.etcdutl.member.MemberSettings;
 import dev.cairn.etcdutl.member.MemberTrim;
 import dev.cairn.etcdutl.member.MembershipSteps;
 import dev.cairn.proto.cairnpb.Diagnosis;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
@@ -225,7 +226,7 @@ final class MemberCommand implements Runnable {
 
         @Override
         public <S extends AbstractStub<S>, R> R call(
-                String endpoint, Function<ManagedChannel, S> service, Function<S, R> request) throws IOException {
+                String endpoint, Function<Channel, S> service, Function<S, R> request) throws IOException {
             try {
                 ManagedChannel channel = connection.open(endpoint);
                 try {

@@ -4,7 +4,7 @@ import static dev.cairn.etcdutl.RecoveryReport.quote;
 
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.BackupSource;
-import dev.cairn.backup.schedule.Timelines;
+import dev.cairn.backup.writer.Timelines;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;

@@ -6,7 +6,7 @@ import dev.cairn.crypto.tls.DialTls;
 import dev.cairn.crypto.tls.TlsFailure;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.NoArguments;
-import dev.cairn.transport.net.EndpointResolver;
+import dev.cairn.transport.dial.EndpointResolver;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;

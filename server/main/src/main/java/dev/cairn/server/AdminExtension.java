@@ -6,22 +6,23 @@ import dev.cairn.admin.audit.RecentAudit;
 import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.admin.diagnosis.DiagnosisText;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
-import dev.cairn.admin.diagnosis.MetricsHistory;
+import dev.cairn.admin.diagnosis.MetricSamples;
 import dev.cairn.admin.diagnosis.SelfObserver;
 import dev.cairn.admin.diagnosis.Trends;
+import dev.cairn.cluster.peer.LinkProbes;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
 import dev.cairn.config.Release;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.PeriodicDuties;
+import dev.cairn.loops.Watchdog;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.api.MemberReports;
 import dev.cairn.member.meter.QueueMetrics;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.PeriodicDuties;
-import dev.cairn.member.thread.Watchdog;
+import dev.cairn.member.request.MemberReports;
 import dev.cairn.mvcc.StoreSizes;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdVersion;
@@ -60,6 +61,7 @@ final class AdminExtension implements Extension {
 
     private final RecentAudit recentAudit;
     private final PeerReports reports;
+    private final LinkProbes probes;
     private final AdminService service;
     private final QuotaResumption quotas;
     private final SelfObserver observer;
@@ -67,7 +69,7 @@ final class AdminExtension implements Extension {
     private final Replication replication;
     private final StateMachine stateMachine;
 
-    private final MetricsHistory timeline;
+    private final MetricSamples timeline;
     private final HostVitals host;
 
     private final PrefixMonitor monitor;
@@ -102,12 +104,12 @@ final class AdminExtension implements Extension {
         host = new HostVitals(config, observer.trends(), pages);
 
         monitor = new PrefixMonitor(store, config.accountingPrefixes(), access::isOn, metrics.prefixes, scans);
+        probes = new LinkProbes(replication.cluster(), peers, resources.threads.owner);
         reports = new PeerReports(
                 replication.cluster(),
                 replication.reads(),
                 peers.client(),
-                peers.names(),
-                peers::advertisedUrls,
+                resources.threads.owner,
                 this::reportWithParts);
         quotas = new QuotaResumption(
                 store.quotas(),
@@ -207,10 +209,10 @@ final class AdminExtension implements Extension {
         CompletableFuture<Vitals> measured = request.getVitals()
                 ? host.get()
                         .thenCombine(
-                                reports.links(),
+                                probes.links(),
                                 (ofHost, links) -> ofHost.toBuilder()
                                         .addAllLinks(links)
-                                        .addAllLookups(reports.lookups())
+                                        .addAllLookups(probes.lookups())
                                         .addAllMembership(reports.membership())
                                         .build())
                 : CompletableFuture.completedFuture(Vitals.getDefaultInstance());

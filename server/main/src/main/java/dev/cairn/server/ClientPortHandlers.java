@@ -15,7 +15,7 @@ import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.HttpResponse;
 import dev.cairn.transport.http.Router;
 import dev.cairn.transport.http.StatusHandlers;
-import dev.cairn.transport.net.ClientPort;
+import dev.cairn.transport.listen.ClientPort;
 import dev.cairn.transport.profile.ProfileHandlers;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;

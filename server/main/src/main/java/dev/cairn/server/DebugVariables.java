@@ -2,9 +2,9 @@ package dev.cairn.server;
 
 import dev.cairn.files.ProcessLimits;
 import dev.cairn.json.JsonWriter;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.RaftGroup;
+import dev.cairn.member.request.Completion;
 import dev.cairn.raft.RaftStatus;
 import dev.cairn.transport.profile.FlagNames;
 import java.lang.management.GarbageCollectorMXBean;

@@ -4,12 +4,15 @@ import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.config.PasswordFile;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.Lessor;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.loops.PeriodicDuties;
+import dev.cairn.loops.Watchdog;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.access.InitialRoot;
 import dev.cairn.member.access.RootProposer;
-import dev.cairn.member.api.Proposer;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.loop.ReadIndexQueue;
 import dev.cairn.member.loop.StatusBoard;
@@ -18,19 +21,17 @@ import dev.cairn.member.membership.LeadershipTransfer;
 import dev.cairn.member.membership.RaftGroup;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.meter.QueueMetrics;
-import dev.cairn.member.repair.Supervisor;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.member.stop.StartException;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.member.thread.PeriodicDuties;
-import dev.cairn.member.thread.Watchdog;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.storage.scrub.LastRun;
 import dev.cairn.storage.scrub.Scrub;
+import dev.cairn.supervisor.Supervisor;
+import dev.cairn.supervisor.replacement.RepairService;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.transport.http.HttpHandler;
-import dev.cairn.transport.net.ClientPort;
+import dev.cairn.transport.listen.ClientPort;
 import dev.cairn.transport.tls.PeerTls;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -56,6 +57,7 @@ public final class EtcdServer implements AutoCloseable {
 
     private final ServerResources resources;
     private final MemberCore core;
+    private final RepairService repairs;
     private final Replication replication;
     private final StateMachine stateMachine;
     private final Logins logins;
@@ -79,7 +81,9 @@ public final class EtcdServer implements AutoCloseable {
             throws StartException, InterruptedException {
         String rootPassword = rootPassword(config);
         resources = new ServerResources(config, memory, metrics, peerTls, host, () -> status().isAlone());
-        core = newCore();
+        var environment = new ServerEnvironment(resources, this::copyRefusal);
+        core = newCore(environment);
+        repairs = new RepairService(config, core, resources.state().walDirectory(), metrics.repair, environment);
         replication = core.replication();
         stateMachine = core.stateMachine();
         core.published().thenRun(resources.peers.directories()::published);
@@ -117,8 +121,7 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
-    private MemberCore newCore() {
-        var environment = new ServerEnvironment(resources, this::copyRefusal);
+    private MemberCore newCore(ServerEnvironment environment) {
         try {
             return new MemberCore(
                     resources.config, resources.state(), resources.credentials.tokens(), resources.meter, environment);
@@ -180,6 +183,7 @@ public final class EtcdServer implements AutoCloseable {
 
         long now = System.nanoTime();
         List<Duty> housekeeping = new ArrayList<>(core.duties());
+        housekeeping.addAll(repairs.duties());
         housekeeping.add(resources.peers.directories());
         housekeeping.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), now, scrub::followUp));
         housekeeping.add(core.damageHandOver(resources.peers.outgoingSnapshots()));
@@ -226,7 +230,7 @@ public final class EtcdServer implements AutoCloseable {
 
     /** The HTTP endpoints of the peer port. */
     HttpHandler peerContent() {
-        return PeerPortHandlers.of(resources, core, services.promotion(), extensions);
+        return PeerPortHandlers.of(resources, core, repairs.replacements(), services.promotion(), extensions);
     }
 
     /** Completes when the member has published its attributes to the cluster and may serve clients. */

@@ -1,6 +1,6 @@
 package dev.cairn.server;
 
-import dev.cairn.member.thread.Duty;
+import dev.cairn.loops.Duty;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.Router;
 import io.grpc.ServerInterceptor;

@@ -1,7 +1,7 @@
 package dev.cairn.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cairn.member.thread.Watchdog;
+import dev.cairn.loops.Watchdog;
 import io.grpc.BindableService;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;

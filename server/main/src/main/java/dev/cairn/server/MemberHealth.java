@@ -1,14 +1,14 @@
 package dev.cairn.server;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.loops.Watchdog;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.StateMachine;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Replica;
-import dev.cairn.member.thread.Watchdog;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.RangeResult;
 import dev.cairn.proto.EtcdError;

@@ -4,7 +4,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.peers.PeerRoutes;
 import dev.cairn.storage.recovery.DiskStorage;
 import dev.cairn.storage.recovery.Storage;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import io.grpc.ServerInterceptor;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;

@@ -1,13 +1,13 @@
 package dev.cairn.server;
 
+import dev.cairn.loops.DutyThread;
+import dev.cairn.loops.Watchdog;
+import dev.cairn.loops.WatchedLoop;
 import dev.cairn.member.StateMachine;
 import dev.cairn.member.loop.LoopThreads;
-import dev.cairn.member.thread.DutyThread;
-import dev.cairn.member.thread.Watchdog;
-import dev.cairn.member.thread.WatchedLoop;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import dev.cairn.threads.ThreadOwner;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.cairn.server;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.config.StartupHint;
 import dev.cairn.telemetry.logging.Logs;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 

@@ -5,10 +5,11 @@ import dev.cairn.cluster.peer.PeerHandlers;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.MemberLeases;
 import dev.cairn.member.Replication;
-import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.proto.EtcdVersion;
+import dev.cairn.supervisor.replacement.Replacements;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.Router;
 import dev.cairn.transport.http.StatusHandlers;
@@ -19,7 +20,11 @@ final class PeerPortHandlers {
     private PeerPortHandlers() {}
 
     static HttpHandler of(
-            ServerResources resources, MemberCore core, PeerHandlers.Promoter promotion, List<Extension> extensions) {
+            ServerResources resources,
+            MemberCore core,
+            Replacements replacements,
+            PeerHandlers.Promoter promotion,
+            List<Extension> extensions) {
         Replication replication = core.replication();
         Cluster cluster = replication.cluster();
         ReadGate reads = replication.reads();
@@ -39,7 +44,7 @@ final class PeerPortHandlers {
         resources
                 .peers
                 .repairs()
-                .addTo(router, core.replacements(), core.accessControl().users()::snapshot);
+                .addTo(router, replacements, core.accessControl().users()::snapshot);
         return router;
     }
 

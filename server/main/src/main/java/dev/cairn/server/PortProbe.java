@@ -3,7 +3,7 @@ package dev.cairn.server;
 import dev.cairn.member.MemberLeases;
 import dev.cairn.member.lease.HeldRenewals;
 import dev.cairn.threads.ThreadOwner;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

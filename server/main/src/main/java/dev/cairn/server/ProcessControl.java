@@ -1,6 +1,6 @@
 package dev.cairn.server;
 
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.util.concurrent.CompletableFuture;
 
 /**

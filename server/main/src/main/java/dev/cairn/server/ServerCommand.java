@@ -1,6 +1,7 @@
 package dev.cairn.server;
 
 import dev.cairn.cluster.discovery.DiscoveryAdvice;
+import dev.cairn.cluster.discovery.DiscoveryException;
 import dev.cairn.cluster.discovery.SrvDiscovery;
 import dev.cairn.config.ConfigNotice;
 import dev.cairn.config.DiscoveryUrl;
@@ -8,17 +9,16 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.config.StartFields;
 import dev.cairn.config.StartupHint;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.DiscoveryException;
-import dev.cairn.member.repair.Supervisor;
+import dev.cairn.loops.ThreadStacks;
 import dev.cairn.member.stop.Runbook;
 import dev.cairn.member.stop.StartException;
 import dev.cairn.member.stop.StopReason;
-import dev.cairn.member.thread.ThreadStacks;
+import dev.cairn.supervisor.Supervisor;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.metrics.Metrics;
 import dev.cairn.telemetry.systemd.ServiceManager;
 import dev.cairn.threads.OutOfMemory;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;

@@ -1,27 +1,28 @@
 package dev.cairn.server;
 
-import dev.cairn.backup.schedule.Timelines;
+import dev.cairn.backup.writer.Timelines;
 import dev.cairn.cluster.peer.PeerHashClient;
 import dev.cairn.cluster.peer.SnapshotExchange;
 import dev.cairn.lease.Lessor;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.member.MemberEnvironment;
 import dev.cairn.member.MemberLimits;
 import dev.cairn.member.RecoveredState;
 import dev.cairn.member.Replication;
-import dev.cairn.member.api.LeaderLessor;
-import dev.cairn.member.api.LeaseRenewals;
-import dev.cairn.member.api.Revocation;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.guard.DirectoryGuard;
 import dev.cairn.member.guard.MessageFilter;
+import dev.cairn.member.lease.LeaderLessor;
+import dev.cairn.member.lease.LeaseRenewals;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.member.request.Revocation;
 import dev.cairn.member.version.VersionMonitor;
 import dev.cairn.storage.install.IncomingSnapshots;
 import dev.cairn.storage.snapshot.OutgoingSnapshots;
+import dev.cairn.supervisor.replacement.Replacements;
 import dev.cairn.threads.ThreadOwner;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param copyRefusal returns why the store must not be copied to a repaired member now, or null
  */
 record ServerEnvironment(ServerResources resources, Supplier<@Nullable String> copyRefusal)
-        implements MemberEnvironment {
+        implements MemberEnvironment, Replacements.Host {
     @Override
     public void wakeRaft() {
         resources.threads.wakeRaft.run();

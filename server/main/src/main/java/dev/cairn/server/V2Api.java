@@ -2,13 +2,13 @@ package dev.cairn.server;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import dev.cairn.admin.audit.AuditLog;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.PeriodicDuties;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.CallerIdentity;
-import dev.cairn.member.api.MemberStatus;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.PeriodicDuties;
+import dev.cairn.member.request.MemberStatus;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;

@@ -1,8 +1,8 @@
 package dev.cairn.server;
 
+import dev.cairn.loops.FairReads;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.member.meter.QueueMetrics;
-import dev.cairn.member.thread.FairReads;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.threads.ThreadOwner;
 import java.util.ArrayList;
 import java.util.List;

@@ -11,7 +11,7 @@ import dev.cairn.config.ServerConfig;
 import dev.cairn.member.stop.StartException;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import dev.cairn.transport.tls.PeerTls;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,25 +2,25 @@ package dev.cairn.member;
 
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.loops.PeriodicDuties;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.NoSpaceAlarmRelease;
 import dev.cairn.member.apply.ReplicaGuard;
-import dev.cairn.member.compact.AutoCompaction;
-import dev.cairn.member.compact.CompactionSchedule;
 import dev.cairn.member.corruption.CorruptionCheck;
 import dev.cairn.member.corruption.CorruptionDuty;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.member.guard.DivergenceGuard;
+import dev.cairn.member.housekeeping.AutoCompaction;
+import dev.cairn.member.housekeeping.CompactionSchedule;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.QueueMetrics;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.member.stop.StartException;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.member.version.VersionMonitor;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
@@ -129,7 +129,7 @@ public final class Housekeeping implements AutoCloseable {
     }
 
     /** Runs comparisons of hashes. */
-    ExecutorService checks() {
+    public ExecutorService checks() {
         return checks;
     }
 

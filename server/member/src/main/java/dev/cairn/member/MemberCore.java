@@ -2,9 +2,10 @@ package dev.cairn.member;
 
 import dev.cairn.auth.AuthStore;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.access.RootProposer;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.loops.PeriodicDuties;
 import dev.cairn.member.access.TokenProvider;
-import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.guard.ForceRearming;
 import dev.cairn.member.guard.ReportDuty;
 import dev.cairn.member.loop.ElectionTickAdvance;
@@ -15,19 +16,11 @@ import dev.cairn.member.loop.Slf4jRaftLogger;
 import dev.cairn.member.loop.StallHandOver;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ClusterListener;
-import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Replica;
 import dev.cairn.member.meter.MemberMeter;
 import dev.cairn.member.meter.QueueMetrics;
-import dev.cairn.member.repair.HashComparison;
-import dev.cairn.member.repair.PromotionMarker;
-import dev.cairn.member.repair.Replacements;
-import dev.cairn.member.repair.SelfPromotion;
 import dev.cairn.member.restore.RevisionRaise;
 import dev.cairn.member.snapshot.DamageHandOver;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.member.thread.PeriodicDuties;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
 import dev.cairn.raft.RaftConfig;
@@ -39,10 +32,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
@@ -71,8 +62,7 @@ public final class MemberCore {
     private final AccessControl access;
     private final StateMachine stateMachine;
     private final Housekeeping housekeeping;
-    private final Replacements replacements;
-    private final SelfPromotion promotion;
+
     private final ReportDuty reports;
     private final MemberPublisher publisher;
     private final LeaderChangeLog leaderLog;
@@ -114,21 +104,6 @@ public final class MemberCore {
         var neighbours = new StateMachine.Neighbours(replication, leases, access, publisher);
         stateMachine = new StateMachine(config, state, appliedIndex, neighbours, meter, environment);
         housekeeping = new Housekeeping(config, replication, stateMachine, environment);
-        var repairs = new Replacements.Parts(
-                config,
-                replication.cluster(),
-                replication.status(),
-                replication.control(),
-                replication.reads(),
-                replication.peers(),
-                stateMachine.alarms()::activeOf,
-                new RootProposer(replication.internalProposer(), users),
-                comparison(environment)::difference,
-                environment,
-                meter.repair());
-        replacements = new Replacements(repairs);
-        promotion = new SelfPromotion(
-                repairs, new PromotionMarker(state.walDirectory()).exists() && !isVoter(replication.cluster()));
 
         raise = new RevisionRaise(
                 state.pendingRaise(), state.store(), replication::mayCommitForThisBuild, environment::wallClockMillis);
@@ -153,17 +128,6 @@ public final class MemberCore {
                 replication.peers()::sendReport,
                 environment::wakeHouse);
         return new ReportDuty(parts, Duration.ofMillis(config.electionTimeoutMillis()), clock.nanos());
-    }
-
-    private HashComparison comparison(MemberEnvironment environment) {
-        LongFunction<PeerHashes> voters = excludedId -> environment.hashes(
-                replication.cluster(),
-                HashComparison.LIMIT,
-                member -> member.id() != excludedId
-                        && !member.learner()
-                        && replication.peers().isActive(member.id()));
-        Executor executor = environment.checks(housekeeping.checks());
-        return new HashComparison(stateMachine.store(), replication.status(), voters, executor, clock);
     }
 
     private RaftNode raftNode(RecoveredState state, long appliedIndex, MemberEnvironment environment) {
@@ -228,10 +192,6 @@ public final class MemberCore {
         return housekeeping;
     }
 
-    public Replacements replacements() {
-        return replacements;
-    }
-
     public RaftLoop raftLoop() {
         return raftLoop;
     }
@@ -256,11 +216,6 @@ public final class MemberCore {
         return leases.timers();
     }
 
-    private static boolean isVoter(Cluster cluster) {
-        Member self = cluster.view().member(cluster.localId());
-        return self != null && !self.learner();
-    }
-
     /** The duties of the housekeeping thread. */
     public List<Duty> duties() {
         long now = clock.nanos();
@@ -273,10 +228,7 @@ public final class MemberCore {
                 replication.peers()::activePeers,
                 config.initialElectionTickAdvance() ? config.electionTicks() : 0,
                 now));
-        if (config.autoRepair() || promotion.isMarked()) {
-            Runnable check = () -> promotion.check(published.isDone());
-            duties.add(PeriodicDuties.onlyEvery(SelfPromotion.CHECK_NANOS, now, check::run));
-        }
+
         if (config.forceNewCluster()) {
             duties.add(PeriodicDuties.onlyEvery(
                     ForceRearming.CHECK_NANOS, now, new ForceRearming(config, walDirectory)::run));

@@ -2,22 +2,21 @@ package dev.cairn.member;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.lease.Lessor;
-import dev.cairn.member.api.LeaderLessor;
-import dev.cairn.member.api.LeaseRenewals;
-import dev.cairn.member.api.Revocation;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.member.apply.ApplyLoop;
 import dev.cairn.member.corruption.PeerHashes;
 import dev.cairn.member.guard.DivergenceGuard;
 import dev.cairn.member.guard.MessageFilter;
 import dev.cairn.member.guard.PeerAdmission;
+import dev.cairn.member.lease.LeaderLessor;
+import dev.cairn.member.lease.LeaseRenewals;
 import dev.cairn.member.loop.PeerSender;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.PeerActivity;
-import dev.cairn.member.repair.Replacements;
+import dev.cairn.member.request.Revocation;
 import dev.cairn.member.snapshot.ReceivedStores;
-import dev.cairn.member.thread.NanoClock;
 import dev.cairn.member.version.VersionMonitor;
 import dev.cairn.raft.message.Message;
 import dev.cairn.threads.ThreadOwner;
@@ -32,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Everything that the core of a member takes from outside: time, random numbers, directories, other members, and
  * threads. The wake-up methods may be called by any thread and must not block.
  */
-public interface MemberEnvironment extends Replacements.Host {
+public interface MemberEnvironment {
     void wakeRaft();
 
     /** Like {@link #wakeRaft}, but may run the loop on the calling thread, which must hold no lock. */
@@ -51,11 +50,9 @@ public interface MemberEnvironment extends Replacements.Host {
     void wakeHouse();
 
     /** The clock for deadlines, leases and duties. Any thread. */
-    @Override
     NanoClock clock();
 
     /** The time of day, from which the IDs of requests start. */
-    @Override
     long wallClockMillis();
 
     /** The sum of all jumps of a virtual clock, by which leases age in addition to {@link #clock}. Any thread. */
@@ -103,11 +100,6 @@ public interface MemberEnvironment extends Replacements.Host {
 
     /** Queries the hashes of these other members. */
     PeerHashes hashes(Cluster cluster, Duration timeout, Predicate<Member> asked);
-
-    /** Runs the comparisons of hashes for repairs. An implementation without threads replaces the core's pool. */
-    default Executor checks(Executor pool) {
-        return pool;
-    }
 
     /** This member has been removed from its cluster. Called on the apply loop, possibly more than once. */
     void removed();

@@ -1,7 +1,7 @@
 package dev.cairn.member;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.Applier;
 import dev.cairn.member.apply.ApplyLoop;
@@ -10,14 +10,14 @@ import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.member.apply.ClusterChanges;
 import dev.cairn.member.apply.QuotaNotice;
 import dev.cairn.member.apply.StoreAdmission;
-import dev.cairn.member.defragment.CompactionWaitLimit;
-import dev.cairn.member.defragment.FileLimit;
 import dev.cairn.member.guard.AppliedStates;
+import dev.cairn.member.housekeeping.CompactionWaitLimit;
+import dev.cairn.member.housekeeping.FileLimit;
 import dev.cairn.member.lease.LeaseRole;
 import dev.cairn.member.meter.MemberMeter;
+import dev.cairn.member.request.ResponseHeaders;
 import dev.cairn.member.snapshot.ReceivedStores;
 import dev.cairn.member.snapshot.SnapshotDuty;
-import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.etcdserverpb.AlarmType;

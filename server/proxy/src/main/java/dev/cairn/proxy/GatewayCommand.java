@@ -14,7 +14,7 @@ import dev.cairn.proxy.tcp.TcpBackend;
 import dev.cairn.proxy.tcp.TcpProxy;
 import dev.cairn.telemetry.logging.Logs;
 import dev.cairn.telemetry.systemd.ServiceManager;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -4,14 +4,14 @@ import com.google.protobuf.ByteString;
 import dev.cairn.admin.accounting.KeyExplorer;
 import dev.cairn.admin.accounting.UsageReport;
 import dev.cairn.admin.audit.RecentAudit;
-import dev.cairn.admin.diagnosis.MetricsHistory;
+import dev.cairn.admin.diagnosis.MetricSamples;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.api.EtcdErrors;
-import dev.cairn.member.api.MemberReports;
-import dev.cairn.member.api.MemberStatus;
-import dev.cairn.member.api.Proposer;
+import dev.cairn.member.request.EtcdErrors;
+import dev.cairn.member.request.MemberReports;
+import dev.cairn.member.request.MemberStatus;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
@@ -69,7 +69,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private final SharedStore store;
     private final MemberReports reports;
     private final RecentAudit audit;
-    private final MetricsHistory timeline;
+    private final MetricSamples timeline;
     private final DiagnosisCalls diagnosis;
     private final IntendedMembersCalls intended;
     private final Executor pages;
@@ -83,7 +83,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             Local member,
             MemberReports reports,
             RecentAudit audit,
-            MetricsHistory timeline,
+            MetricSamples timeline,
             DiagnosisCalls diagnosis,
             IntendedMembersCalls intended,
             Executor pages,

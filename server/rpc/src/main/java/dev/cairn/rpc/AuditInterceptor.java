@@ -4,9 +4,9 @@ import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.api.Revocation;
+import dev.cairn.member.request.Revocation;
 import dev.cairn.transport.gateway.HttpOrigin;
-import dev.cairn.transport.net.ListenAddress;
+import dev.cairn.transport.listen.ListenAddress;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -30,7 +30,7 @@ public final class AuditInterceptor implements ServerInterceptor {
             Context.keyWithDefault("dev.cairn.revocations", revocation -> {});
 
     /** The stream whose watches {@link WatchService} has to report. */
-    static final Context.Key<AuditedCall<?, ?>> WATCHES = Context.key("dev.cairn.audited-watches");
+    static final Context.Key<CallAudit> WATCHES = Context.key("dev.cairn.audited-watches");
 
     /** The call of a lock or an election, whose inner calls write. */
     static final Context.Key<AuditedCall<?, ?>> OUTER = Context.key("dev.cairn.audited-outer");
@@ -67,9 +67,12 @@ public final class AuditInterceptor implements ServerInterceptor {
         if (name.equals("LeaseKeepAlive") || name.equals("Diagnose")) {
             return next.startCall(call, metadata);
         }
-        AuditedCall<Q, R> audited = new AuditedCall<>(call, name, origin, audit, access);
+        CallAudit records = new CallAudit(call, name, origin, audit, access);
+        if (name.equals("Watch")) {
+            return Contexts.interceptCall(Context.current().withValue(WATCHES, records), call, metadata, next);
+        }
+        AuditedCall<Q, R> audited = new AuditedCall<>(call, records, name.equals("Lock") || name.equals("Campaign"));
         return switch (name) {
-            case "Watch" -> Contexts.interceptCall(Context.current().withValue(WATCHES, audited), call, metadata, next);
             case "LeaseRevoke" ->
                 audited.around(Contexts.interceptCall(
                         Context.current().withValue(REVOCATIONS, audited::revoked), audited, metadata, next));

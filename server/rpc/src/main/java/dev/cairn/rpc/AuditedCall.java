@@ -1,61 +1,49 @@
 package dev.cairn.rpc;
 
 import com.google.protobuf.Message;
-import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
-import dev.cairn.auth.AuthInfo;
-import dev.cairn.config.AuditSettings;
-import dev.cairn.member.access.Access;
-import dev.cairn.member.access.CallerIdentity;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Revocation;
-import dev.cairn.proto.EtcdError;
-import dev.cairn.proto.etcdserverpb.WatchRequest;
-import dev.cairn.transport.gateway.HttpOrigin;
+import dev.cairn.member.request.Revocation;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records one call with its outcome, and holds its response back until then. A stream of responses is also recorded
- * before it begins, and so is each watch. Its listener is confined to the event loop; any thread may end the call.
+ * Holds the response of a call back until its {@link CallAudit} has the outcome. Its listener is confined to the event
+ * loop; any thread may end the call.
  */
 final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
-    private static final String REQUESTED = "REQUESTED";
-    private static final Status BLOCKED = Status.UNAVAILABLE.withDescription(EtcdError.AUDIT_BLOCKED_TEXT);
+    /** What the call has reported before its end. */
+    private sealed interface Effect {
+        record None() implements Effect {}
 
-    private final CallerIdentity credentials = Caller.current().credentials();
-    private final AuditLog audit;
-    private final Access access;
-    private final @Nullable HttpOrigin origin;
-    private final String name;
+        /** The record of an inner write says all that there is to say about the success of the call. */
+        record Recorded() implements Effect {}
+
+        record Revoked(Revocation ended) implements Effect {}
+    }
+
+    private final CallAudit audit;
     private final boolean unary;
+    private final boolean waitsAfterWriting;
 
     /** Set until the call is recorded, by its end or its cancellation. */
     private final AtomicReference<@Nullable Message> pending = new AtomicReference<>();
 
-    private String user = "";
+    private volatile Effect effect = new Effect.None();
     private @Nullable R response;
-    private volatile @Nullable Revocation revocation;
 
-    /** Whether the record of an inner write says all that there is to say about the call's success. */
-    private volatile boolean described;
-
-    AuditedCall(ServerCall<Q, R> call, String name, @Nullable HttpOrigin origin, AuditLog audit, Access access) {
+    /** @param waitsAfterWriting whether the call succeeds only some time after its inner write, as a lock does */
+    AuditedCall(ServerCall<Q, R> call, CallAudit audit, boolean waitsAfterWriting) {
         super(call);
-        this.name = name;
-        this.origin = origin;
         this.audit = audit;
-        this.access = access;
+        this.waitsAfterWriting = waitsAfterWriting;
         this.unary = call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY;
     }
 
@@ -78,7 +66,7 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
                 if (unary || request == null) {
                     begin();
                 } else {
-                    announce(request, Context.current().wrap(this::begin));
+                    audit.announce(request, Context.current().wrap(this::begin));
                 }
             }
 
@@ -106,75 +94,34 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
 
     /** Returns false after it has refused the call. */
     private boolean admit(Message request) {
-        // The call may end the user's token.
-        user = access.nameOf(credentials);
+        audit.rememberUser();
         pending.set(request);
-        if (isBlocked(request)) {
-            close(BLOCKED, new Metadata());
+        if (audit.isBlocked(request)) {
+            close(CallAudit.BLOCKED, new Metadata());
             return false;
         }
         return true;
     }
 
-    private boolean isBlocked(Message request) {
-        return audit.isBlocked() && audit.blocks(client(), AuditedActions.of(name, request, null));
-    }
-
-    /** Records that a stream begins, unless its caller lacks a login and is about to be refused. */
-    private void announce(Message request, Runnable begin) {
-        access.identify(
-                credentials,
-                Completion.of(
-                        who -> {
-                            if (access.isOn() && who.equals(AuthInfo.NONE)) {
-                                begin.run();
-                            } else {
-                                audit.add(record(request, null, REQUESTED), onEventLoop(begin));
-                            }
-                        },
-                        error -> begin.run(),
-                        this::isCancelled));
-    }
-
-    /** Records a watch that the caller may create. Then runs one of the tasks on the event loop. */
-    void watchPermitted(WatchRequest request, Runnable create, Runnable refuseAsBlocked) {
-        if (isBlocked(request)) {
-            watchRefused(request, BLOCKED, refuseAsBlocked);
-        } else {
-            audit.add(record(request, null, REQUESTED), onEventLoop(create));
-        }
-    }
-
-    /** Records a watch that is refused. Then runs the task on the event loop. */
-    void watchRefused(WatchRequest request, Status status, Runnable refuse) {
-        audit.addRefused(record(request, null, outcomeOf(status)), onEventLoop(refuse));
-    }
-
-    private Runnable onEventLoop(Runnable task) {
-        return () -> credentials.executor().execute(task);
-    }
-
     /** The call has ended a lease. If it was cancelled before, its record has no keys, so it gets another. */
     void revoked(Revocation ended) {
-        revocation = ended;
+        effect = new Effect.Revoked(ended);
         if (pending.get() == null) {
-            audit.add(AuditRecord.of(ended, client(), name));
+            audit.revoked(ended, () -> {});
         }
     }
 
     /** Records the keys that an inner call of this one has written, or may have. Then responds. */
     void wrote(Message request, @Nullable Object result, Status status, Runnable respond) {
-        List<AuditRecord.Keys> keys = AuditedActions.of(name, request, result).keys().stream()
-                .filter(each -> !each.operation().equals("get"))
-                .toList();
-        if (keys.isEmpty() || Outcomes.isRefusal(status)) {
+        List<AuditRecord.Keys> keys = audit.keysWrittenBy(request, result, status);
+        if (keys.isEmpty()) {
             respond.run();
             return;
         }
-        // The others wait for their turn after they have written.
-        described = !name.equals("Lock") && !name.equals("Campaign");
-        var action = new AuditRecord.Action(AuditSettings.Kind.WRITE, name, keys, "", 0);
-        audit.add(record(action, result, outcomeOf(status)), respond);
+        if (!waitsAfterWriting) {
+            effect = new Effect.Recorded();
+        }
+        audit.wrote(keys, result, status, respond);
     }
 
     @Override
@@ -201,53 +148,14 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
 
     private void end(@Nullable R result, Status status, Runnable respond) {
         Message request = pending.getAndSet(null);
-        Revocation ended = revocation;
-        if (request == null || (described && status.isOk())) {
+        if (request == null) {
             respond.run();
-        } else if (ended != null) {
-            audit.add(AuditRecord.of(ended, client(), name), respond);
-        } else {
-            AuditRecord record = record(request, result, outcomeOf(status));
-            // Whatever the status, a caller without a login has changed nothing.
-            boolean refused = !status.isOk()
-                    && (status == BLOCKED
-                            || Outcomes.isRefusal(status)
-                            || (access.isOn() && record.client().user().isEmpty()));
-            if (refused) {
-                audit.addRefused(record, respond);
-            } else {
-                audit.add(record, respond);
-            }
+            return;
         }
-    }
-
-    private static String outcomeOf(Status status) {
-        return status.isOk() || status.getDescription() == null
-                ? status.getCode().name()
-                : status.getCode() + ": " + status.getDescription();
-    }
-
-    private AuditRecord record(Message request, @Nullable Object result, String outcome) {
-        return record(AuditedActions.of(name, request, result), result, outcome);
-    }
-
-    private AuditRecord record(AuditRecord.Action action, @Nullable Object result, String outcome) {
-        return new AuditRecord(
-                System.currentTimeMillis(),
-                client(),
-                action,
-                outcome,
-                AuditedActions.revisionOf(result),
-                AuditedActions.wrote(result));
-    }
-
-    private AuditRecord.Client client() {
-        // This member may have learned of a new token only during the call.
-        String known = user.isEmpty() ? access.nameOf(credentials) : user;
-        SocketAddress address = getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        return origin == null
-                ? AuditInterceptor.client(known, getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION), address, "grpc")
-                : AuditInterceptor.client(
-                        known, origin.session(), address, origin.console() ? AuditRecord.Client.CONSOLE : "gateway");
+        switch (effect) {
+            case Effect.Revoked(Revocation ended) -> audit.revoked(ended, respond);
+            case Effect.Recorded _ when status.isOk() -> respond.run();
+            case Effect.Recorded _, Effect.None _ -> audit.ended(request, result, status, respond);
+        }
     }
 }

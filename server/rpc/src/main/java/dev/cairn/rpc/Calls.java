@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.thread.FairReads;
+import dev.cairn.loops.FairReads;
+import dev.cairn.member.request.Completion;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.serving.OffloadedTask;
 import dev.cairn.serving.WireMessage;

@@ -107,29 +107,27 @@ public final class ClientMeter {
     }
 
     static Kind kindOf(Object request) {
-        if (request instanceof PutRequest || request instanceof DeleteRangeRequest) {
-            return Kind.WRITE;
-        }
-        if (request instanceof TxnRequest txn) {
-            return TxnOps.isReadOnly(txn) ? Kind.READ : Kind.WRITE;
-        }
-        return request instanceof RangeRequest ? Kind.READ : Kind.OTHER;
+        return switch (request) {
+            case PutRequest _, DeleteRangeRequest _ -> Kind.WRITE;
+            case RangeRequest _ -> Kind.READ;
+            case TxnRequest txn -> TxnOps.isReadOnly(txn) ? Kind.READ : Kind.WRITE;
+            default -> Kind.OTHER;
+        };
     }
 
     /** Whether the method's requests are reads or writes. */
-    static boolean accessesKeys(MethodDescriptor<?, ?> method) {
+    private static boolean accessesKeys(MethodDescriptor<?, ?> method) {
         return KVGrpc.SERVICE_NAME.equals(method.getServiceName());
     }
 
     /** Messages remember their size, and are encoded anyway. */
     static long bytesOf(@Nullable Object message) {
-        if (message instanceof dev.cairn.watch.EncodedResponse events) {
-            return events.size();
-        }
-        if (message instanceof MessageLite generated) {
-            return generated.getSerializedSize();
-        }
-        return message instanceof WireMessage encoded ? encoded.size() : 0;
+        return switch (message) {
+            case dev.cairn.watch.EncodedResponse events -> events.size();
+            case MessageLite generated -> generated.getSerializedSize();
+            case WireMessage encoded -> encoded.size();
+            case null, default -> 0;
+        };
     }
 
     /** Counts the request of a unary call. */
@@ -159,8 +157,23 @@ public final class ClientMeter {
         }
     }
 
+    void finished(FinishedCall call, boolean isSlow) {
+        Client client = call.client();
+        if (isServerFault(call.status()) && accessesKeys(call.method())) {
+            client.failed();
+        }
+        ended(client, call.method(), call.request(), call.status(), call.nanos());
+        if (call.kind() != Kind.OTHER && call.status().isOk()) {
+            client.served(call.kind(), call.nanos());
+        }
+        if (call.kind() != Kind.OTHER && isSlow) {
+            client.wasSlow();
+        }
+    }
+
     /** Counts the end of a unary call for the diagnosis. Calls of operators, which may take long, do not count. */
-    void ended(Client client, MethodDescriptor<?, ?> method, @Nullable Object request, Status status, long nanos) {
+    private void ended(
+            Client client, MethodDescriptor<?, ?> method, @Nullable Object request, Status status, long nanos) {
         if (status.isOk()
                 || !(request instanceof RangeRequest range && range.getKey().equals(HEALTH_KEY))) {
             countOutcome(client, method, status);

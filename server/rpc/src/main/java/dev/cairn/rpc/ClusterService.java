@@ -1,12 +1,12 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.ReadGate;
-import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Promotion;
 import dev.cairn.member.membership.Reconfiguration;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.ReadGate;
+import dev.cairn.member.request.ResponseHeaders;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;

@@ -4,15 +4,15 @@ import dev.cairn.admin.diagnosis.ClientLoads;
 import dev.cairn.admin.diagnosis.Doctor;
 import dev.cairn.admin.diagnosis.EventLog;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
-import dev.cairn.admin.diagnosis.MetricsHistory;
+import dev.cairn.admin.diagnosis.MetricSamples;
 import dev.cairn.admin.diagnosis.Texts;
 import dev.cairn.auth.Operation;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.loops.SharedResult;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.CallerIdentity;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.MemberReports;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.member.thread.SharedResult;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.MemberReports;
 import dev.cairn.proto.cairnpb.ClientsResponse;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.cairnpb.Diagnosis.Detail;
@@ -114,7 +114,7 @@ public final class DiagnosisCalls {
             response.addMembersBuilder()
                     .setId(row.getId())
                     .setName(Texts.name(row))
-                    .addAllSamples(MetricsHistory.select(row.getReport().getSamplesList(), request));
+                    .addAllSamples(MetricSamples.select(row.getReport().getSamplesList(), request));
         }
         return response.build();
     }

@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.serving.RequestHolders;
 import dev.cairn.serving.ServedCall;
 

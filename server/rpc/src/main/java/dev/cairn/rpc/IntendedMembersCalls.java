@@ -1,10 +1,10 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Reconfiguration;
+import dev.cairn.member.request.Proposer;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.proto.cairnpb.MemberUrls;
 import dev.cairn.proto.cairnpb.MembersComparison;
 import dev.cairn.proto.cairnpb.MembersComparison.Declared;

@@ -2,10 +2,10 @@ package dev.cairn.rpc;
 
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
+import dev.cairn.loops.FairReads;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.api.ReadGate;
-import dev.cairn.member.api.ResponseHeaders;
-import dev.cairn.member.thread.FairReads;
+import dev.cairn.member.request.ReadGate;
+import dev.cairn.member.request.ResponseHeaders;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;

@@ -3,7 +3,7 @@ package dev.cairn.rpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
-import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.member.request.ResponseHeaders;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.range.DeferredRange;

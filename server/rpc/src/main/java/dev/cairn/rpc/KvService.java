@@ -1,11 +1,11 @@
 package dev.cairn.rpc;
 
+import dev.cairn.loops.FairReads;
 import dev.cairn.member.access.Access;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.ReadGate;
-import dev.cairn.member.api.ResponseHeaders;
-import dev.cairn.member.api.WriteAdmission;
-import dev.cairn.member.thread.FairReads;
+import dev.cairn.member.request.Proposer;
+import dev.cairn.member.request.ReadGate;
+import dev.cairn.member.request.ResponseHeaders;
+import dev.cairn.member.request.WriteAdmission;
 import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.TxnOps;

@@ -1,6 +1,6 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.request.MemberStatus;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.transport.calls.CuttableStreams;

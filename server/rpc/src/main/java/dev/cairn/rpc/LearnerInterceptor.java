@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.request.MemberStatus;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;

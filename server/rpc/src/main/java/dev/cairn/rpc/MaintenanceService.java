@@ -1,16 +1,16 @@
 package dev.cairn.rpc;
 
 import dev.cairn.incident.Incident;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdErrors;
-import dev.cairn.member.api.MemberStatus;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.ResponseHeaders;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.BackendQuota;
-import dev.cairn.member.defragment.Defragmentation;
+import dev.cairn.member.housekeeping.Defragmentation;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.LeadershipTransfer;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.EtcdErrors;
+import dev.cairn.member.request.MemberStatus;
+import dev.cairn.member.request.Proposer;
+import dev.cairn.member.request.ResponseHeaders;
 import dev.cairn.member.version.Downgrades;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;

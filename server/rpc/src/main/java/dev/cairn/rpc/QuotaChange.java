@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.entry.QuotaEntry;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.proto.cairnpb.MemberOverview;

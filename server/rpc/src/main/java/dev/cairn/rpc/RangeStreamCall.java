@@ -2,7 +2,7 @@ package dev.cairn.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.member.api.ResponseHeaders;
+import dev.cairn.member.request.ResponseHeaders;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;
 import dev.cairn.mvcc.KvException;

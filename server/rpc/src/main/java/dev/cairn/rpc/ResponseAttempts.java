@@ -1,6 +1,6 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.EtcdErrors;
+import dev.cairn.member.request.EtcdErrors;
 import dev.cairn.memory.MemoryQueue.Ticket;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;

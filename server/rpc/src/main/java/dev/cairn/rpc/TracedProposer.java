@@ -1,7 +1,7 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;

@@ -7,7 +7,7 @@ import dev.cairn.auth.Operation;
 import dev.cairn.failpoint.FailPoint;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Grant;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.memory.WatcherAdmission;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.EtcdError;
@@ -76,7 +76,7 @@ public final class WatchService {
     private final class WatchCall implements StreamObserver<WatchRequest>, WatchOutput {
         private final ServerCallStreamObserver<EncodedResponse> call;
         private final Caller caller;
-        private final @Nullable AuditedCall<?, ?> audit = AuditInterceptor.WATCHES.get();
+        private final @Nullable CallAudit audit = AuditInterceptor.WATCHES.get();
         private final WatchStream stream;
         private final Grant grant;
         private final WatcherAdmission.Share held;

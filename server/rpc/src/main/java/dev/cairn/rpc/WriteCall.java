@@ -1,9 +1,9 @@
 package dev.cairn.rpc;
 
-import dev.cairn.member.api.EtcdErrors;
-import dev.cairn.member.api.QuotaEntry;
-import dev.cairn.member.api.ResponseHeaders;
-import dev.cairn.member.thread.FairReads;
+import dev.cairn.loops.FairReads;
+import dev.cairn.member.entry.QuotaEntry;
+import dev.cairn.member.request.EtcdErrors;
+import dev.cairn.member.request.ResponseHeaders;
 import dev.cairn.memory.MemoryQueue.Ticket;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.mvcc.KvException;

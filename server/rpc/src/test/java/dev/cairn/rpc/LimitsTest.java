@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.FakeStatus;
-import dev.cairn.member.api.RequestText;
+import dev.cairn.member.entry.RequestText;
+import dev.cairn.member.request.FakeStatus;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AuthUserAddRequest;
 import dev.cairn.proto.etcdserverpb.Compare;

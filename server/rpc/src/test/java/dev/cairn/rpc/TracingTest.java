@@ -3,7 +3,7 @@ package dev.cairn.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.config.TracingConfig;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;

@@ -3,8 +3,8 @@ package dev.cairn.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.ResponseHeaders;
-import dev.cairn.member.thread.FairReads;
+import dev.cairn.loops.FairReads;
+import dev.cairn.member.request.ResponseHeaders;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;

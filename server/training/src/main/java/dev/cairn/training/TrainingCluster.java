@@ -6,7 +6,7 @@ import dev.cairn.crypto.tls.TlsPath;
 import dev.cairn.server.ListeningMember;
 import dev.cairn.server.MemberHost;
 import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;

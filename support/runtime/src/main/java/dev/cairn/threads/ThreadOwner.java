@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -102,6 +103,30 @@ public final class ThreadOwner {
         thread.setUncaughtExceptionHandler(new Reporter(this));
         threads.add(thread);
         return thread;
+    }
+
+    /**
+     * Runs work that mostly waits for other members on a virtual thread, which counts as a thread of this owner. The
+     * work must end by itself, in bounded time.
+     */
+    public <T> CompletableFuture<T> callOnVirtualThread(String name, Callable<T> work) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Thread thread = Thread.ofVirtual()
+                .name(name)
+                .inheritInheritableThreadLocals(false)
+                .uncaughtExceptionHandler(new Reporter(this))
+                .unstarted(() -> {
+                    try {
+                        result.complete(work.call());
+                    } catch (Throwable failure) {
+                        OutOfMemory.check(failure);
+                        result.completeExceptionally(failure);
+                    }
+                });
+        threads.removeIf(earlier -> earlier.getState() == Thread.State.TERMINATED);
+        threads.add(thread);
+        thread.start();
+        return result;
     }
 
     private void run(Runnable task) {

@@ -10,8 +10,11 @@ import dev.cairn.client.EtcdException;
 import dev.cairn.client.EtcdException.Reason;
 import dev.cairn.client.KeyRange;
 import dev.cairn.client.Watch;
-import dev.cairn.clientcore.calls.ClientRpcs;
-import dev.cairn.clientcore.calls.Pending;
+import dev.cairn.clientcore.engine.Calls;
+import dev.cairn.clientcore.engine.ClientContext;
+import dev.cairn.clientcore.engine.TimedOperation;
+import dev.cairn.clientcore.kv.EtcdCalls;
+import dev.cairn.clientcore.watch.SourceWatch;
 import dev.cairn.proto.authpb.UserAddOptions;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AuthDisableRequest;
@@ -48,8 +51,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Builds the request for each method of {@link EtcdAdmin}, and says whether it may be repeated. Immutable. */
-record AdminCalls(ClientRpcs calls) {
-    Pending<List<Member>> members() {
+record AdminCalls(Calls calls) {
+    TimedOperation<List<Member>> members() {
         return calls.repeatable(
                 ClusterGrpc.getMemberListMethod(),
                 MemberListRequest.newBuilder().setLinearizable(true).build(),
@@ -58,7 +61,7 @@ record AdminCalls(ClientRpcs calls) {
                         .toList());
     }
 
-    Pending<Long> addLearner(List<String> peerUrls) {
+    TimedOperation<Long> addLearner(List<String> peerUrls) {
         return calls.write(
                 ClusterGrpc.getMemberAddMethod(),
                 MemberAddRequest.newBuilder()
@@ -68,20 +71,20 @@ record AdminCalls(ClientRpcs calls) {
                 response -> response.getMember().getID());
     }
 
-    Pending<Long> addVoter(List<String> peerUrls) {
+    TimedOperation<Long> addVoter(List<String> peerUrls) {
         return calls.write(
                 ClusterGrpc.getMemberAddMethod(),
                 MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).build(),
                 response -> response.getMember().getID());
     }
 
-    Pending<Void> promote(long memberId) {
+    TimedOperation<Void> promote(long memberId) {
         return calls.write(
                 ClusterGrpc.getMemberPromoteMethod(),
                 MemberPromoteRequest.newBuilder().setID(memberId).build());
     }
 
-    Pending<Void> updateMember(long memberId, List<String> peerUrls) {
+    TimedOperation<Void> updateMember(long memberId, List<String> peerUrls) {
         return calls.write(
                 ClusterGrpc.getMemberUpdateMethod(),
                 MemberUpdateRequest.newBuilder()
@@ -90,28 +93,28 @@ record AdminCalls(ClientRpcs calls) {
                         .build());
     }
 
-    Pending<Void> removeMember(long memberId) {
+    TimedOperation<Void> removeMember(long memberId) {
         return calls.write(
                 ClusterGrpc.getMemberRemoveMethod(),
                 MemberRemoveRequest.newBuilder().setID(memberId).build());
     }
 
-    Pending<Void> moveLeader(long memberId) {
+    TimedOperation<Void> moveLeader(long memberId) {
         return calls.write(
                 MaintenanceGrpc.getMoveLeaderMethod(),
                 MoveLeaderRequest.newBuilder().setTargetID(memberId).build());
     }
 
-    Pending<MemberStatus> status() {
+    TimedOperation<MemberStatus> status() {
         return calls.localRead(
                 MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), AdminMessages::status);
     }
 
-    Pending<Void> defragment() {
+    TimedOperation<Void> defragment() {
         return calls.write(MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
     }
 
-    Pending<List<Alarm>> alarms() {
+    TimedOperation<List<Alarm>> alarms() {
         return calls.repeatable(
                 MaintenanceGrpc.getAlarmMethod(),
                 AlarmRequest.getDefaultInstance(),
@@ -120,33 +123,33 @@ record AdminCalls(ClientRpcs calls) {
                         .toList());
     }
 
-    Pending<Void> disarm(Alarm alarm) {
+    TimedOperation<Void> disarm(Alarm alarm) {
         return calls.write(MaintenanceGrpc.getAlarmMethod(), AdminMessages.disarming(alarm));
     }
 
-    Pending<Boolean> isAuthEnabled() {
+    TimedOperation<Boolean> isAuthEnabled() {
         return calls.repeatable(
                 AuthGrpc.getAuthStatusMethod(),
                 AuthStatusRequest.getDefaultInstance(),
                 response -> response.getEnabled());
     }
 
-    Pending<Void> enableAuth() {
+    TimedOperation<Void> enableAuth() {
         return calls.write(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
     }
 
-    Pending<Void> disableAuth() {
+    TimedOperation<Void> disableAuth() {
         return calls.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
     }
 
-    Pending<List<String>> users() {
+    TimedOperation<List<String>> users() {
         return calls.repeatable(
                 AuthGrpc.getUserListMethod(),
                 AuthUserListRequest.getDefaultInstance(),
                 response -> List.copyOf(response.getUsersList()));
     }
 
-    Pending<Void> addUser(String user, String password) {
+    TimedOperation<Void> addUser(String user, String password) {
         return calls.write(
                 AuthGrpc.getUserAddMethod(),
                 AuthUserAddRequest.newBuilder()
@@ -155,7 +158,7 @@ record AdminCalls(ClientRpcs calls) {
                         .build());
     }
 
-    Pending<Void> addUserWithoutPassword(String user) {
+    TimedOperation<Void> addUserWithoutPassword(String user) {
         return calls.write(
                 AuthGrpc.getUserAddMethod(),
                 AuthUserAddRequest.newBuilder()
@@ -164,7 +167,7 @@ record AdminCalls(ClientRpcs calls) {
                         .build());
     }
 
-    Pending<Void> changePassword(String user, String password) {
+    TimedOperation<Void> changePassword(String user, String password) {
         return calls.write(
                 AuthGrpc.getUserChangePasswordMethod(),
                 AuthUserChangePasswordRequest.newBuilder()
@@ -173,20 +176,20 @@ record AdminCalls(ClientRpcs calls) {
                         .build());
     }
 
-    Pending<Void> deleteUser(String user) {
+    TimedOperation<Void> deleteUser(String user) {
         return calls.write(
                 AuthGrpc.getUserDeleteMethod(),
                 AuthUserDeleteRequest.newBuilder().setName(user).build());
     }
 
-    Pending<List<String>> rolesOf(String user) {
+    TimedOperation<List<String>> rolesOf(String user) {
         return calls.repeatable(
                 AuthGrpc.getUserGetMethod(),
                 AuthUserGetRequest.newBuilder().setName(user).build(),
                 response -> List.copyOf(response.getRolesList()));
     }
 
-    Pending<Void> grantRole(String user, String role) {
+    TimedOperation<Void> grantRole(String user, String role) {
         return calls.write(
                 AuthGrpc.getUserGrantRoleMethod(),
                 AuthUserGrantRoleRequest.newBuilder()
@@ -195,7 +198,7 @@ record AdminCalls(ClientRpcs calls) {
                         .build());
     }
 
-    Pending<Void> revokeRole(String user, String role) {
+    TimedOperation<Void> revokeRole(String user, String role) {
         return calls.write(
                 AuthGrpc.getUserRevokeRoleMethod(),
                 AuthUserRevokeRoleRequest.newBuilder()
@@ -204,37 +207,37 @@ record AdminCalls(ClientRpcs calls) {
                         .build());
     }
 
-    Pending<List<String>> roles() {
+    TimedOperation<List<String>> roles() {
         return calls.repeatable(
                 AuthGrpc.getRoleListMethod(),
                 AuthRoleListRequest.getDefaultInstance(),
                 response -> List.copyOf(response.getRolesList()));
     }
 
-    Pending<Void> addRole(String role) {
+    TimedOperation<Void> addRole(String role) {
         return calls.write(
                 AuthGrpc.getRoleAddMethod(),
                 AuthRoleAddRequest.newBuilder().setName(role).build());
     }
 
-    Pending<Void> deleteRole(String role) {
+    TimedOperation<Void> deleteRole(String role) {
         return calls.write(
                 AuthGrpc.getRoleDeleteMethod(),
                 AuthRoleDeleteRequest.newBuilder().setRole(role).build());
     }
 
-    Pending<List<Permission>> permissionsOf(String role) {
+    TimedOperation<List<Permission>> permissionsOf(String role) {
         return calls.repeatable(
                 AuthGrpc.getRoleGetMethod(),
                 AuthRoleGetRequest.newBuilder().setRole(role).build(),
                 AdminMessages::permissions);
     }
 
-    Pending<Void> grantPermission(String role, KeyRange keys, Access access) {
+    TimedOperation<Void> grantPermission(String role, KeyRange keys, Access access) {
         return calls.write(AuthGrpc.getRoleGrantPermissionMethod(), AdminMessages.grant(role, keys, access));
     }
 
-    Pending<Void> revokePermission(String role, KeyRange keys) {
+    TimedOperation<Void> revokePermission(String role, KeyRange keys) {
         return calls.write(
                 AuthGrpc.getRoleRevokePermissionMethod(),
                 AuthRoleRevokePermissionRequest.newBuilder()
@@ -245,18 +248,25 @@ record AdminCalls(ClientRpcs calls) {
     }
 
     long snapshot(Path file) throws IOException, InterruptedException {
-        try (Watch<Optional<ByteBuffer>> chunks = calls.snapshot()) {
+        try (Watch<Optional<ByteBuffer>> chunks = openSnapshot()) {
             return SnapshotFile.save(() -> take(chunks), file);
         }
     }
 
     private <T> T take(Watch<T> chunks) throws InterruptedException {
-        return chunks.poll(calls.timeout())
+        return chunks.poll(calls.caller().timeout())
                 .orElseThrow(() -> new EtcdException(Reason.UNAVAILABLE, "timed out while waiting for the snapshot"));
     }
 
     CompletableFuture<Long> startSnapshot(Path file) {
         return calls.offload(() -> snapshot(file));
+    }
+
+    /** Waits until the member has caught up. The last item of the stream is empty. */
+    private Watch<Optional<ByteBuffer>> openSnapshot() {
+        ClientContext caller = calls.caller();
+        new TimedOperation<>(caller, EtcdCalls.catchUp(caller)).await();
+        return SourceWatch.open(caller, new SnapshotChunks(caller));
     }
 
     /** etcd refuses an empty name with the error that also asks for a login, so the client would keep trying. */

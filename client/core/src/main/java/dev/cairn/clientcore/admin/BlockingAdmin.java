@@ -2,7 +2,7 @@ package dev.cairn.clientcore.admin;
 
 import dev.cairn.client.EtcdAdmin;
 import dev.cairn.client.KeyRange;
-import dev.cairn.clientcore.calls.ClientRpcs;
+import dev.cairn.clientcore.engine.Calls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,7 +11,7 @@ import java.util.List;
 public final class BlockingAdmin implements EtcdAdmin {
     private final AdminCalls calls;
 
-    public BlockingAdmin(ClientRpcs engine) {
+    public BlockingAdmin(Calls engine) {
         calls = new AdminCalls(engine);
     }
 

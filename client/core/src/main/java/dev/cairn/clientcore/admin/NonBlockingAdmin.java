@@ -7,7 +7,7 @@ import dev.cairn.client.EtcdAdmin.Member;
 import dev.cairn.client.EtcdAdmin.MemberStatus;
 import dev.cairn.client.EtcdAdmin.Permission;
 import dev.cairn.client.KeyRange;
-import dev.cairn.clientcore.calls.ClientRpcs;
+import dev.cairn.clientcore.engine.Calls;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 public final class NonBlockingAdmin implements AsyncEtcdAdmin {
     private final AdminCalls calls;
 
-    public NonBlockingAdmin(ClientRpcs engine) {
+    public NonBlockingAdmin(Calls engine) {
         calls = new AdminCalls(engine);
     }
 

@@ -1,11 +1,11 @@
 package dev.cairn.admin.accounting;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.QuotaEntry;
-import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.entry.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.mvcc.accounting.QuotaRules;
 import dev.cairn.proto.cairnpb.PrefixQuota;

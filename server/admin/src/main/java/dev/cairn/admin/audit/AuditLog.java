@@ -2,7 +2,7 @@ package dev.cairn.admin.audit;
 
 import dev.cairn.config.AuditSettings;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.member.api.Revocation;
+import dev.cairn.member.request.Revocation;
 import dev.cairn.telemetry.metrics.CairnMetrics;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package dev.cairn.admin.audit;
 
 import dev.cairn.config.AuditSettings;
-import dev.cairn.member.api.Revocation;
+import dev.cairn.member.request.Revocation;
 import dev.cairn.mvcc.KeyRange;
 import java.util.List;
 

@@ -2,8 +2,8 @@ package dev.cairn.admin.diagnosis;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.admin.accounting.UsageReport;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.member.thread.SharedResult;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.loops.SharedResult;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.cairnpb.PrefixUsage;

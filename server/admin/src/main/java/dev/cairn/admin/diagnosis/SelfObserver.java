@@ -3,16 +3,16 @@ package dev.cairn.admin.diagnosis;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.incident.RecentIncidents;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.PeriodicDuties;
+import dev.cairn.loops.Watchdog;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
-import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.guard.PeerState;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.repair.Roster;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.PeriodicDuties;
-import dev.cairn.member.thread.Watchdog;
+import dev.cairn.member.membership.Roster;
+import dev.cairn.member.request.MemberStatus;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.cairnpb.MemberData;
@@ -71,7 +71,7 @@ public final class SelfObserver {
     private final Supplier<Watchdog.@Nullable Stall> stall;
     private final long startNanos = System.nanoTime();
     private final ClientTable clients = new ClientTable(startNanos);
-    private final MetricsHistory timeline;
+    private final MetricSamples timeline;
     private final EventLog events;
     private final Lookback<Long> committed = new Lookback<>(COMMITTED_SECONDS, 0L);
     private final Lookback<Distribution> syncs;
@@ -85,7 +85,7 @@ public final class SelfObserver {
     private final RecentIncidents incidents;
     private final long instance = new SecureRandom().nextLong();
     private final Windows windows;
-    private final LinkHistory links;
+    private final LinkSamples links;
     private final Lookback<Set<String>> fullQueues = new Lookback<>(FULL_QUEUE_SECONDS, Set.of());
     private final Lookback<Long> slowWatchers = new Lookback<>(Windows.SHORT_SECONDS, 0L);
     private final Trends trends = new Trends();
@@ -110,7 +110,7 @@ public final class SelfObserver {
         this.config = config;
         this.core = core;
         windows = new Windows(metrics, clients);
-        links = new LinkHistory(metrics.network);
+        links = new LinkSamples(metrics.network);
         replication = core.replication();
         alarms = core.stateMachine().alarms();
         published = core.published();
@@ -122,7 +122,7 @@ public final class SelfObserver {
             case PERIODIC -> config.autoCompactionPeriod().compareTo(Duration.ZERO) > 0;
             case REVISION -> config.autoCompactionRevisions() > 0;
         };
-        timeline = new MetricsHistory(metrics, clients, System.currentTimeMillis(), startNanos);
+        timeline = new MetricSamples(metrics, clients, System.currentTimeMillis(), startNanos);
         events = new EventLog(config.name());
         syncs = new Lookback<>(SYNC_SECONDS, metrics.disk.walFsyncDurationSeconds.distribution());
     }
@@ -135,7 +135,7 @@ public final class SelfObserver {
         return trends;
     }
 
-    public MetricsHistory timeline() {
+    public MetricSamples timeline() {
         return timeline;
     }
 
@@ -259,7 +259,7 @@ public final class SelfObserver {
             report.getVitalsBuilder().addAllResources(trends.report(bound -> holders(bound, ofHost.getBusiestHost())));
         }
         if (request.hasTimeline()) {
-            report.addAllSamples(MetricsHistory.select(timeline.samples(), request.getTimeline()));
+            report.addAllSamples(MetricSamples.select(timeline.samples(), request.getTimeline()));
         }
         if (request.getEvents()) {
             report.addAllEvents(events.events());
@@ -350,7 +350,7 @@ public final class SelfObserver {
                 .setStall(stalled == null ? "" : stalled.text())
                 .setHeapBytes(runtime.totalMemory() - runtime.freeMemory())
                 .setHeapMaxBytes(runtime.maxMemory())
-                .setSyncs(MetricsHistory.latency(
+                .setSyncs(MetricSamples.latency(
                         metrics.disk.walFsyncDurationSeconds.distribution().since(earlierSyncs)))
                 .setAuditFailing(metrics.cairn.auditFailing.value() > 0)
                 .setAuditDropped(metrics.cairn.auditDropped.value() - auditDropped.oldest());

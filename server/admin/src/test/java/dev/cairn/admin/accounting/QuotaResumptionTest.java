@@ -2,7 +2,7 @@ package dev.cairn.admin.accounting;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.entry.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.cairn.config.AuditSettings;
 import dev.cairn.config.ConfigException;
-import dev.cairn.member.api.Revocation;
+import dev.cairn.member.request.Revocation;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.telemetry.metrics.Metrics;
 import java.io.IOException;

@@ -37,7 +37,7 @@ public final class BranchChoice {
     private final Downloads downloads;
     private final Path root;
     private final WorkProgress progress;
-    private final History history;
+    private final Branches history;
     private final LegacyChecks legacy;
     private final List<Branch> branches;
 
@@ -47,7 +47,7 @@ public final class BranchChoice {
         this.downloads = downloads;
         this.root = root;
         this.progress = progress;
-        this.history = new History(downloads.directories(), new SegmentEnds());
+        this.history = new Branches(downloads.directories(), new SegmentEnds());
         this.legacy = new LegacyChecks(history, downloads, progress, source::placeOf);
         this.branches = history.branches().stream()
                 .sorted(Comparator.comparing(branch -> branch.files().newest()))

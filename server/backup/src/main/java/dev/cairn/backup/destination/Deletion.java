@@ -56,7 +56,7 @@ public final class Deletion {
 
     /** The files that contain only history which led to the member's state; none while they are ahead of the store. */
     private Catalog findAncestors() throws IOException {
-        Catalog files = destination.files();
+        Catalog files = destination.allFiles();
         if (files.highestRevision() > destination.index.host.revision().getAsLong()) {
             return Catalog.EMPTY;
         }

@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 public final class Destination {
     final DestinationIndex index;
     final Inventory inventory;
-    final History history;
+    final Branches history;
 
     /** The branch that leads to the state of the member. */
     final Branch own;
@@ -48,7 +48,7 @@ public final class Destination {
         this.index = index;
         this.inventory = inventory;
         edges = index.host.edgesTo().apply(timeline);
-        history = new History(List.of(inventory.with(edges)), index.host.ends());
+        history = new Branches(List.of(inventory.with(edges)), index.host.ends());
         own = history.branch(timeline);
         others = history.branches().stream()
                 .filter(branch -> branch.id() != timeline && (own.abandoned() || !branch.abandoned()))
@@ -64,8 +64,13 @@ public final class Destination {
         return own.id();
     }
 
-    /** The files of the member's branch. */
+    /** The files of the member's branch that name their timelines. Writers continue only these. */
     public Catalog files() {
+        return own.files().withoutLegacy();
+    }
+
+    /** Also the files of earlier releases, which uploads and retention cover too. */
+    public Catalog allFiles() {
         return own.files();
     }
 
@@ -102,7 +107,7 @@ public final class Destination {
 
     /** Returns those of these full backups that retention would need if they were added, oldest first. */
     public List<Full> neededAmong(List<Full> added, Retention retention) {
-        List<Full> all = files().and(new Catalog(added, List.of())).fulls();
+        List<Full> all = allFiles().and(new Catalog(added, List.of())).fulls();
         return retention.needed(all, inventory.folded()).stream()
                 .filter(added::contains)
                 .toList();
@@ -172,7 +177,7 @@ public final class Destination {
             return List.of();
         }
         all.add(inventory.with(edges));
-        History place = new History(all, new SegmentEnds());
+        Branches place = new Branches(all, new SegmentEnds());
         Branch self = place.branch(own.id());
         return place.branches().stream()
                 .filter(branch -> !branch.abandoned() && !branch.directory().equals(name))
@@ -242,7 +247,7 @@ public final class Destination {
      * and those that connect an older file to them.
      */
     List<Marker.Edge> neededEdges() {
-        Catalog files = files().withoutLegacy();
+        Catalog files = files();
         long oldest = LongStream.concat(
                         files.fulls().stream().mapToLong(Full::index),
                         files.segments().stream()

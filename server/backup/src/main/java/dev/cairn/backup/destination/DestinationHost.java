@@ -2,7 +2,7 @@ package dev.cairn.backup.destination;
 
 import dev.cairn.backup.archive.Marker;
 import dev.cairn.backup.archive.SegmentEnds;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.NanoClock;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;

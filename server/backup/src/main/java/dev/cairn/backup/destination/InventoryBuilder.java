@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The oldest and the newest files are kept one by one. Those in between are folded into runs, of which only the
- * first and the last file remain. That is all that {@link History} needs to find branches, and {@link Catalog} to find
+ * first and the last file remain. That is all that {@link Branches} needs to find branches, and {@link Catalog} to find
  * gaps. So memory grows only with the elections and gaps in the retained history.
  */
 final class InventoryBuilder {

@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Gives the files of earlier releases their place in a {@link History}. Confined to one thread.
+ * Gives the files of earlier releases their place in a {@link Branches}. Confined to one thread.
  *
  * <p>They name no timeline, so all such files in one directory are treated as one unit. The unit is an ancestor of a
  * cluster that later wrote to the same directory, or to a directory with a {@link BackupLink} to it, provided that none

@@ -30,13 +30,13 @@ import java.util.function.UnaryOperator;
 final class LegacyChecks {
     private static final int ROWS_MAX = 256;
 
-    private final History history;
+    private final Branches history;
     private final PointInTime.Fetcher fetcher;
     private final WorkProgress progress;
     private final UnaryOperator<String> placeOf;
 
     /** @param placeOf returns the command-line argument that selects the directory of a name */
-    LegacyChecks(History history, PointInTime.Fetcher fetcher, WorkProgress progress, UnaryOperator<String> placeOf) {
+    LegacyChecks(Branches history, PointInTime.Fetcher fetcher, WorkProgress progress, UnaryOperator<String> placeOf) {
         this.history = history;
         this.fetcher = fetcher;
         this.progress = progress;

@@ -53,7 +53,7 @@ public record SegmentDiff(
                                 && !folded.includes(segment)
                                 && !objects.containsKey(segment.stem()))
                 : List.of();
-        List<Segment> present = new ArrayList<>(local.files().segments());
+        List<Segment> present = new ArrayList<>(local.allFiles().segments());
         Set<Path> bounds = local.inventory.folded().bounds();
         present.removeIf(segment -> bounds.contains(segment.file()));
         present.addAll(backlog);

@@ -1,6 +1,9 @@
 package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory;
+import dev.cairn.backup.writer.BackupHost;
+import dev.cairn.backup.writer.RateLimit;
+import dev.cairn.backup.writer.Timeline;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.files.Directories;
 import dev.cairn.mvcc.store.SharedStore;

@@ -7,6 +7,12 @@ import dev.cairn.backup.destination.Deletion;
 import dev.cairn.backup.destination.Destination;
 import dev.cairn.backup.destination.DirectoryIndex;
 import dev.cairn.backup.destination.Retention;
+import dev.cairn.backup.recording.RevisionArchive;
+import dev.cairn.backup.upload.FullUploads;
+import dev.cairn.backup.writer.BackupHost;
+import dev.cairn.backup.writer.ForkDetector;
+import dev.cairn.backup.writer.RateLimit;
+import dev.cairn.backup.writer.Timeline;
 import dev.cairn.config.BackupSettings;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.storage.directory.BackupLink;
@@ -192,8 +198,8 @@ final class FullBackups {
         if (!fork.check(destination, timeline)) {
             return false;
         }
-        present = destination.files().fulls();
-        Catalog files = destination.files().withoutLegacy();
+        present = destination.allFiles().fulls();
+        Catalog files = destination.files();
         Full newest = files.newestFull().orElse(null);
         needsFullNow = newest == null
                 || (newest.timeline() != timeline.id() && destination.isMixed(newest.timeline()))

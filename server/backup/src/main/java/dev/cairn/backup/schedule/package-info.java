@@ -5,8 +5,8 @@
  * <p>Read {@link dev.cairn.backup.schedule.ScheduledBackups} first, for the threads. A backup then takes this path:
  *
  * <ol>
- *   <li>{@code WriterRole} decides which member writes, and {@link dev.cairn.backup.schedule.Timelines} records the
- *       history of that member's state.
+ *   <li>{@code WriterRole} decides which member writes, and {@link dev.cairn.backup.writer.Timelines} records the
+ *       timelines of that member's state.
  *   <li>{@code FullBackups} takes a full backup when the {@code BackupSchedule} says so.
  *   <li>{@code RevisionArchive} has a {@code Recorder} write the later revisions to segments.
  *   <li>{@code ScheduledUploads} runs {@code FullUploads} and {@code SegmentUploads}, which copy both to a bucket.

@@ -12,6 +12,7 @@ import dev.cairn.backup.archive.SegmentReader;
 import dev.cairn.backup.archive.SegmentWriter;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.ListedFiles;
+import dev.cairn.backup.recording.RevisionArchive;
 import dev.cairn.mvcc.Table;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import java.io.IOException;

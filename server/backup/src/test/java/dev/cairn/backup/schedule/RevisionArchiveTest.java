@@ -13,6 +13,8 @@ import dev.cairn.backup.archive.SegmentHeader;
 import dev.cairn.backup.archive.SegmentWriter;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.ListedFiles;
+import dev.cairn.backup.recording.RevisionArchive;
+import dev.cairn.backup.writer.Timeline;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.snapshot.RevisionTail;
 import java.io.IOException;

@@ -2,7 +2,15 @@ package dev.cairn.backup.schedule;
 
 import dev.cairn.backup.archive.BackupDirectory.Segment;
 import dev.cairn.backup.destination.DirectoryIndex;
+import dev.cairn.backup.recording.RevisionArchive;
 import dev.cairn.backup.remote.BackupBucket;
+import dev.cairn.backup.upload.SegmentUploads;
+import dev.cairn.backup.upload.UploadKey;
+import dev.cairn.backup.upload.UploadedState;
+import dev.cairn.backup.upload.Uploader;
+import dev.cairn.backup.writer.BackupHost;
+import dev.cairn.backup.writer.RateLimit;
+import dev.cairn.backup.writer.WriterRole;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +50,10 @@ public final class WriterWithGap {
         DirectoryIndex local = host.newIndex(() -> fixture.directory);
         archive = new RevisionArchive(host, local, role::writing, fixture.store::currentRevision, fixture.metrics);
         BackupBucket backups = new BackupBucket(bucket, TestCluster.URL, null);
-        uploads = new SegmentUploads(new Uploader(backups, host, local, role, fixture.metrics.uploads()), archive);
+        var uploader = new Uploader(
+                backups, new UploadKey(backups, role::peerEncrypts), host, local, role, fixture.metrics.uploads());
+        uploads = new SegmentUploads(
+                host, uploader, new UploadedState(local.ends(), host.clock(), host.nanos()), archive);
         archive.work();
     }
 

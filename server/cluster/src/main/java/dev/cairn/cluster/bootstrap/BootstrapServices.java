@@ -2,7 +2,7 @@ package dev.cairn.cluster.bootstrap;
 
 import dev.cairn.cluster.peer.PeerQueries;
 import dev.cairn.dns.Names;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.util.function.Consumer;
 
 /**

@@ -1,5 +1,6 @@
 package dev.cairn.cluster.bootstrap;
 
+import dev.cairn.cluster.discovery.DiscoveryException;
 import dev.cairn.cluster.discovery.DiscoveryFailure;
 import dev.cairn.cluster.discovery.SrvDiscovery;
 import dev.cairn.cluster.discovery.V2Registry;
@@ -11,8 +12,7 @@ import dev.cairn.config.DiscoveryUrl;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.api.DiscoveryException;
-import dev.cairn.member.membership.BootstrapMembers;
+import dev.cairn.member.BootstrapMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.stop.Runbook;

@@ -5,7 +5,6 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.DiscoverySettings;
 import dev.cairn.crypto.tls.TlsException;
 import dev.cairn.gotext.GoErrors;
-import dev.cairn.proto.etcdserverpb.AuthGrpc;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.PutRequest;
@@ -15,48 +14,47 @@ import dev.cairn.proto.etcdserverpb.WatchCreateRequest;
 import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.proto.etcdserverpb.WatchRequest;
 import dev.cairn.proto.etcdserverpb.WatchResponse;
-import dev.cairn.transport.net.EndpointResolver;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.dial.EndpointResolver;
+import dev.cairn.transport.dial.LoginSession;
+import dev.cairn.transport.eventloop.EventLoops;
 import dev.cairn.transport.tls.DiscoveryTls;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.BlockingClientCall;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
  * A client of the etcd cluster that stores the keys of v3 discovery. If an endpoint is unavailable, tries the next one
- * until the request times out. Confined to the thread that starts the member; every call blocks. A watch queues at most
- * two responses.
+ * until the request times out. Confined to the thread that starts the member; every call blocks.
  */
 final class DiscoveryService implements AutoCloseable {
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final int RESPONSE_BYTES_MAX = Integer.MAX_VALUE;
 
     private final DiscoverySettings settings;
     private final List<ManagedChannel> endpoints = new ArrayList<>();
+    private final LoginSession session;
     private int current;
-    private String token = "";
 
     private DiscoveryService(DiscoverySettings settings) {
         this.settings = settings;
+        AuthenticateRequest login = AuthenticateRequest.newBuilder()
+                .setName(settings.user())
+                .setPassword(settings.password())
+                .build();
+        session = new LoginSession(
+                settings.user().isEmpty() || settings.password().isEmpty() ? null : login);
     }
 
     /**
@@ -70,7 +68,8 @@ final class DiscoveryService implements AutoCloseable {
         DiscoveryService service = new DiscoveryService(settings);
         try {
             service.connect(loops);
-            service.logIn();
+            // The first call also connects, which is slow in a process that has just started.
+            service.ask(settings.dialTimeout().plus(settings.requestTimeout()), Function.identity());
             return service;
         } catch (DiscoveryFailure | InterruptedException | RuntimeException e) {
             service.close();
@@ -116,61 +115,27 @@ final class DiscoveryService implements AutoCloseable {
         return !duration.isZero() && !duration.isNegative();
     }
 
-    private void logIn() throws DiscoveryFailure, InterruptedException {
-        if (settings.user().isEmpty() || settings.password().isEmpty()) {
-            return;
-        }
-        AuthenticateRequest request = AuthenticateRequest.newBuilder()
-                .setName(settings.user())
-                .setPassword(settings.password())
-                .build();
-        token = "";
-        // The first call also connects, which is slow in a process that has just started.
-        Duration limit = settings.dialTimeout().plus(settings.requestTimeout());
-        try {
-            token = ask(AuthGrpc.getAuthenticateMethod(), request, limit).getToken();
-        } catch (DiscoveryFailure e) {
-            if (!String.valueOf(e.getMessage()).contains("authentication is not enabled")) {
-                throw e;
-            }
-        }
-    }
-
     RangeResponse get(RangeRequest request) throws DiscoveryFailure, InterruptedException {
-        return askAsUser(KVGrpc.getRangeMethod(), request);
+        return ask(settings.requestTimeout(), keys -> keys.range(request));
     }
 
     void put(PutRequest request) throws DiscoveryFailure, InterruptedException {
-        askAsUser(KVGrpc.getPutMethod(), request);
+        ask(settings.requestTimeout(), keys -> keys.put(request));
     }
 
-    /** Logs in again if the token has expired, which can happen while the member waits for others. */
-    private <Q, A> A askAsUser(MethodDescriptor<Q, A> method, Q request) throws DiscoveryFailure, InterruptedException {
-        try {
-            return ask(method, request, settings.requestTimeout());
-        } catch (DiscoveryFailure e) {
-            if (!String.valueOf(e.getMessage()).contains("invalid auth token")) {
-                throw e;
-            }
-            logIn();
-            return ask(method, request, settings.requestTimeout());
-        }
-    }
-
-    private <Q, A> A ask(MethodDescriptor<Q, A> method, Q request, Duration limit)
+    private <R> R ask(Duration limit, Function<KVGrpc.KVBlockingStub, R> request)
             throws DiscoveryFailure, InterruptedException {
         long deadline = System.nanoTime() + limit.toNanos();
         while (true) {
             ManagedChannel endpoint = endpoints.get(current);
             // Connects without a delay, because the endpoint may be available again.
             endpoint.resetConnectBackoff();
+            Duration time = Duration.ofNanos(deadline - System.nanoTime());
             try {
-                return ClientCalls.blockingUnaryCall(
-                        withToken(endpoint),
-                        method,
-                        CallOptions.DEFAULT.withDeadlineAfter(
-                                Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS),
-                        request);
+                return session.call(
+                        endpoint,
+                        time,
+                        asUser -> request.apply(KVGrpc.newBlockingStub(asUser).withDeadlineAfter(time)));
             } catch (StatusRuntimeException e) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
@@ -195,57 +160,30 @@ final class DiscoveryService implements AutoCloseable {
             throws DiscoveryFailure, InterruptedException {
         ManagedChannel endpoint = endpoints.get(current);
         endpoint.resetConnectBackoff();
-        BlockingQueue<Object> received = new LinkedBlockingQueue<>();
-        ClientCall<WatchRequest, WatchResponse> call =
-                withToken(endpoint).newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-        call.start(
-                new ClientCall.Listener<WatchResponse>() {
-                    @Override
-                    public void onMessage(WatchResponse response) {
-                        received.add(response);
-                    }
-
-                    @Override
-                    public void onClose(Status status, Metadata trailers) {
-                        received.add(status);
-                    }
-                },
-                new Metadata());
+        BlockingClientCall<WatchRequest, WatchResponse> call =
+                WatchGrpc.newBlockingV2Stub(session.withToken(endpoint)).watch();
         try {
-            call.request(1);
-            call.sendMessage(WatchRequest.newBuilder()
+            call.write(WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder()
                             .setKey(from)
                             .setRangeEnd(to)
                             .setStartRevision(revision))
                     .build());
-            while (true) {
-                Object next = received.take();
-                if (next instanceof Status status) {
-                    current = (current + 1) % endpoints.size();
-                    throw new DiscoveryFailure(text(status));
-                }
-                WatchResponse response = (WatchResponse) next;
+            for (WatchResponse response = call.read(); response != null; response = call.read()) {
                 if (response.getCanceled()) {
                     throw new DiscoveryFailure("watch canceled: " + response.getCancelReason());
                 }
                 if (response.getEventsCount() > 0 && !more.test(response)) {
                     return;
                 }
-                call.request(1);
             }
+            throw Status.OK.asException();
+        } catch (StatusException e) {
+            current = (current + 1) % endpoints.size();
+            throw new DiscoveryFailure(text(e.getStatus()));
         } finally {
             call.cancel("no longer needed", null);
         }
-    }
-
-    private Channel withToken(ManagedChannel endpoint) {
-        if (token.isEmpty()) {
-            return endpoint;
-        }
-        Metadata headers = new Metadata();
-        headers.put(TOKEN, token);
-        return ClientInterceptors.intercept(endpoint, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
     private static String text(Status status) {

@@ -9,7 +9,7 @@ import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.RangeResponse;
 import dev.cairn.proto.mvccpb.KeyValue;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.Logger;

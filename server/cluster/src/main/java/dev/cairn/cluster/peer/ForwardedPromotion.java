@@ -1,9 +1,9 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Promotion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.EtcdError;
 import java.nio.charset.StandardCharsets;

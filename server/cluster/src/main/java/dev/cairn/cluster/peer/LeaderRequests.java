@@ -2,9 +2,9 @@ package dev.cairn.cluster.peer;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.request.Completion;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.EtcdError;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.proto.cairnpb.ListedMember;
 import java.io.IOException;
@@ -12,18 +12,22 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
-/** Reads which members this member and its peers list. Thread-safe; never blocks. */
+/** Reads which members this member and its peers list. Thread-safe; the requests block. */
 final class MemberLists implements MembershipComparison.Source {
     /** A diagnosis makes up to five such requests in a row, on connections that are open. */
     private static final Duration LIMIT = Duration.ofMillis(750);
 
     /** Members of Cairn and of etcd respond on this path only after a linearizable read. */
     private static final String BARRIER = "/downgrade/enabled";
+
+    private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
     private final Cluster cluster;
     private final ReadGate reads;
@@ -41,47 +45,62 @@ final class MemberLists implements MembershipComparison.Source {
     }
 
     @Override
-    public CompletableFuture<List<ListedMember>> listOf(long id, boolean upToDate) {
-        if (id == cluster.localId()) {
-            return upToDate ? ownAfterRead() : CompletableFuture.completedFuture(own());
-        }
+    public Optional<List<ListedMember>> listOf(long id, boolean upToDate) {
         Member member = cluster.view().member(id);
-        if (member == null) {
-            return CompletableFuture.failedFuture(new IOException("the member has been removed"));
+        try {
+            if (id != cluster.localId()) {
+                return member == null
+                        ? Optional.empty()
+                        : Optional.of(Concurrently.firstOf(member, url -> listAt(url, id, upToDate)));
+            }
+            if (upToDate) {
+                awaitRead();
+            }
+            return Optional.of(own());
+        } catch (IOException | ExecutionException | TimeoutException | InterruptedException _) {
+            return Optional.empty();
         }
-        return PeerReports.firstOf(
-                member, url -> upToDate ? get(url, BARRIER).thenCompose(passed -> listAt(url, id)) : listAt(url, id));
     }
 
-    /** Whether a member of a cluster with another ID responds at the URL. Completes normally. */
-    CompletableFuture<Boolean> isOfOtherCluster(String url) {
-        String own = MemberIdentity.hex(cluster.identity().clusterId());
-        return client.get(url, "/members", LIMIT)
-                .thenApply(reply -> !own.equals(Objects.requireNonNullElse(reply.header("x-etcd-cluster-id"), own)))
-                .exceptionally(failure -> false);
+    /** Whether a member of a cluster with another ID responds at the URL. */
+    boolean isOfOtherCluster(String url) throws InterruptedException {
+        try {
+            String theirs = client.get(url, "/members", LIMIT).get().header(CLUSTER_ID);
+            return theirs != null && !theirs.equals(clusterId());
+        } catch (ExecutionException _) {
+            return false;
+        }
     }
 
-    private CompletableFuture<List<ListedMember>> ownAfterRead() {
-        CompletableFuture<List<ListedMember>> list = new CompletableFuture<>();
-        reads.await(Completion.of(
-                index -> list.complete(own()), error -> list.completeExceptionally(new IOException(error.message()))));
-        return list.orTimeout(LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+    private void awaitRead() throws ExecutionException, TimeoutException, InterruptedException {
+        CompletableFuture<Long> read = new CompletableFuture<>();
+        reads.await(
+                Completion.of(read::complete, error -> read.completeExceptionally(new IOException(error.message()))));
+        read.get(LIMIT.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    private CompletableFuture<List<ListedMember>> listAt(String url, long id) {
-        return get(url, "/members")
-                .thenApply(PeerQueries::members)
-                .thenCompose(members -> members.stream().anyMatch(member -> member.id() == id)
-                        ? CompletableFuture.completedFuture(comparable(members))
-                        : CompletableFuture.failedFuture(new IOException("another member responds at " + url)));
+    private List<ListedMember> listAt(String url, long id, boolean upToDate)
+            throws IOException, ExecutionException, InterruptedException {
+        if (upToDate) {
+            get(url, BARRIER);
+        }
+        List<Member> members = PeerQueries.members(get(url, "/members"));
+        if (members.stream().noneMatch(member -> member.id() == id)) {
+            throw new IOException("another member responds at " + url);
+        }
+        return comparable(members);
     }
 
-    private CompletableFuture<String> get(String url, String path) {
-        String clusterId = MemberIdentity.hex(cluster.identity().clusterId());
-        return client.get(url, path, LIMIT)
-                .thenCompose(reply -> reply.status() == 200 && clusterId.equals(reply.header("x-etcd-cluster-id"))
-                        ? CompletableFuture.completedFuture(new String(reply.body(), StandardCharsets.UTF_8))
-                        : CompletableFuture.failedFuture(new IOException("this cluster does not serve " + url + path)));
+    private String get(String url, String path) throws IOException, ExecutionException, InterruptedException {
+        PeerClient.Reply reply = client.get(url, path, LIMIT).get();
+        if (reply.status() != 200 || !clusterId().equals(reply.header(CLUSTER_ID))) {
+            throw new IOException("this cluster does not serve " + url + path);
+        }
+        return new String(reply.body(), StandardCharsets.UTF_8);
+    }
+
+    private String clusterId() {
+        return MemberIdentity.hex(cluster.identity().clusterId());
     }
 
     private static List<ListedMember> comparable(List<Member> members) {

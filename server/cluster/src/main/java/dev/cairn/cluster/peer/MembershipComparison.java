@@ -5,23 +5,25 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
  * Finds out whether members list different members although they are up to date. It uses only requests that etcd
- * serves too. Thread-safe; never blocks.
+ * serves too. Thread-safe.
  *
  * <p>If the lists differ, each member is asked twice more, each time after a linearizable read. A member's last list is
  * then at least as new as any list of the round before. So if two members both repeat their lists, neither lag nor a
  * change of the membership explains a difference between them.
  */
 final class MembershipComparison {
-    /** Provides the lists. A future completes in bounded time, and fails if the member does not tell its list. */
+    /**
+     * Provides the lists. A call ends in bounded time, and its result is empty if the member does not tell its list.
+     */
     interface Source {
         /** @param upToDate whether the member must first apply all that is committed */
-        CompletableFuture<List<ListedMember>> listOf(long member, boolean upToDate);
+        Optional<List<ListedMember>> listOf(long member, boolean upToDate);
     }
 
     private final Source source;
@@ -30,26 +32,23 @@ final class MembershipComparison {
         this.source = source;
     }
 
-    /** The repeated lists by the IDs of those who tell them; empty unless they differ. Completes normally. */
-    CompletableFuture<Map<Long, List<ListedMember>>> differences(Collection<Long> members) {
-        return round(members, false)
-                .thenCompose(glance -> round(glance.keySet(), true))
-                .thenCompose(first -> round(first.keySet(), true).thenApply(second -> repeated(first, second)));
+    /** The repeated lists by the IDs of those who tell them; empty unless they differ. */
+    Map<Long, List<ListedMember>> differences(Collection<Long> members) {
+        Map<Long, List<ListedMember>> glance = round(members, false);
+        Map<Long, List<ListedMember>> first = round(glance.keySet(), true);
+        Map<Long, List<ListedMember>> repeated = new HashMap<>(round(first.keySet(), true));
+        repeated.entrySet().retainAll(first.entrySet());
+        return ifDifferent(repeated);
     }
 
-    private CompletableFuture<Map<Long, List<ListedMember>>> round(Collection<Long> members, boolean upToDate) {
-        Map<Long, List<ListedMember>> lists = new ConcurrentHashMap<>();
-        return CompletableFuture.allOf(members.stream()
-                        .map(member -> source.listOf(member, upToDate).thenAccept(list -> lists.put(member, list)))
-                        .toArray(CompletableFuture[]::new))
-                .handle((all, failure) -> ifDifferent(lists));
-    }
-
-    private static Map<Long, List<ListedMember>> repeated(
-            Map<Long, List<ListedMember>> first, Map<Long, List<ListedMember>> second) {
-        Map<Long, List<ListedMember>> both = new HashMap<>(second);
-        both.entrySet().retainAll(first.entrySet());
-        return ifDifferent(both);
+    private Map<Long, List<ListedMember>> round(Collection<Long> members, boolean upToDate) {
+        return ifDifferent(
+                Concurrently.map(
+                                members,
+                                member -> source.listOf(member, upToDate).map(list -> Map.entry(member, list)))
+                        .stream()
+                        .flatMap(Optional::stream)
+                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
     }
 
     private static Map<Long, List<ListedMember>> ifDifferent(Map<Long, List<ListedMember>> lists) {

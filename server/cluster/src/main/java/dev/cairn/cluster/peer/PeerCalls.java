@@ -1,6 +1,6 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.peers.PeerClient;
 import java.time.Duration;
 import java.util.Map;

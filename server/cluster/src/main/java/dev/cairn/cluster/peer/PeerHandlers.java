@@ -2,13 +2,13 @@ package dev.cairn.cluster.peer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.corruption.LocalHashes;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberFormat;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.EtcdError;

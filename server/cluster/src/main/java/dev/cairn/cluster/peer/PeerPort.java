@@ -2,10 +2,10 @@ package dev.cairn.cluster.peer;
 
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.transport.eventloop.EventLoops;
 import dev.cairn.transport.http.HttpHandler;
 import dev.cairn.transport.http.SiteGuard;
-import dev.cairn.transport.net.EventLoops;
-import dev.cairn.transport.net.HttpListeners;
+import dev.cairn.transport.listen.HttpListeners;
 import dev.cairn.transport.tls.CertificateAddress;
 import dev.cairn.transport.tls.ServerTls;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;

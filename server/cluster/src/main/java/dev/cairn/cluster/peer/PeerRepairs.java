@@ -8,16 +8,15 @@ import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.config.PasswordFile;
 import dev.cairn.crypto.PeerCertificate;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.repair.Obstacle;
-import dev.cairn.member.repair.Presence;
-import dev.cairn.member.repair.Repair;
-import dev.cairn.member.repair.RepairFormat;
-import dev.cairn.member.repair.ReplaceRequest;
-import dev.cairn.member.repair.ReplaceRequest.Mode;
-import dev.cairn.member.repair.ReplaceResponse;
-import dev.cairn.member.repair.Replacements;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerUrl;
+import dev.cairn.supervisor.Repair;
+import dev.cairn.supervisor.protocol.Presence;
+import dev.cairn.supervisor.protocol.RepairFormat;
+import dev.cairn.supervisor.protocol.ReplaceRequest;
+import dev.cairn.supervisor.protocol.ReplaceRequest.Mode;
+import dev.cairn.supervisor.protocol.ReplaceResponse;
+import dev.cairn.supervisor.replacement.Replacements;
 import dev.cairn.transport.http.HttpConnection;
 import dev.cairn.transport.http.HttpRequest;
 import dev.cairn.transport.http.HttpResponse;
@@ -130,15 +129,7 @@ public final class PeerRepairs implements Repair.Transport {
     /** Reads the file each time, so that a corrected password needs no restart. */
     private CompletableFuture<@Nullable ReplaceResponse> postWithProof(
             String url, String path, byte[] body, Path passwordFile, PeerClient.Reply challenge) {
-        if (challenge.status() == 404) {
-            // A member of commit 861c6863 wants the password itself, and does not get it. It leaves the decision to the
-            // other peers.
-            return post(url, path, ONE_REQUEST, body)
-                    .<@Nullable ReplaceResponse>thenApply(
-                            answer -> answer != null && answer.refusal().obstacle() == Obstacle.NOT_ENTITLED
-                                    ? ReplaceResponse.UNKNOWN
-                                    : answer);
-        }
+
         Map<String, String> headers = new HashMap<>(ONE_REQUEST);
         if (challenge.status() == 200) {
             try {

@@ -1,6 +1,6 @@
 package dev.cairn.cluster.peer;
 
-import dev.cairn.member.api.V2Entry;
+import dev.cairn.member.entry.V2Entry;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.Snapshot;

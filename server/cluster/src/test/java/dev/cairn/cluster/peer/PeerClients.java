@@ -3,7 +3,7 @@ package dev.cairn.cluster.peer;
 import dev.cairn.peers.PeerClient;
 import dev.cairn.peers.PeerNetwork;
 import dev.cairn.peers.PeerRoutes;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import java.util.concurrent.ForkJoinPool;
 
 /** Clients for the peer ports that tests play. */

@@ -2,7 +2,7 @@ package dev.cairn.etcdutl.kubernetes;
 
 import dev.cairn.etcdutl.member.KeptMembers;
 import dev.cairn.etcdutl.member.PeerQuestions;
-import dev.cairn.member.repair.Presence;
+import dev.cairn.supervisor.protocol.Presence;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;

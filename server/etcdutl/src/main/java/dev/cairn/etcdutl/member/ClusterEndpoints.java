@@ -5,7 +5,7 @@ import dev.cairn.config.EtcdUrl;
 import dev.cairn.dns.UnknownNameException;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
 import java.io.IOException;
@@ -18,7 +18,7 @@ public interface ClusterEndpoints {
     List<String> all();
 
     /** Makes one call with a time limit. A failed call throws {@link io.grpc.StatusRuntimeException}. */
-    <S extends AbstractStub<S>, R> R call(String endpoint, Function<ManagedChannel, S> service, Function<S, R> request)
+    <S extends AbstractStub<S>, R> R call(String endpoint, Function<Channel, S> service, Function<S, R> request)
             throws IOException;
 
     /** Makes one call to the service for membership. */

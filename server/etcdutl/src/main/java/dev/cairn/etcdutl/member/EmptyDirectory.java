@@ -2,14 +2,14 @@ package dev.cairn.etcdutl.member;
 
 import dev.cairn.config.ServerConfig;
 import dev.cairn.files.Directories;
-import dev.cairn.member.repair.RepairFiles;
-import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.stop.StartException;
 import dev.cairn.storage.directory.DataDirectory;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
 import dev.cairn.storage.quorum.FileExchange;
 import dev.cairn.storage.snapshot.WorkProgress;
+import dev.cairn.supervisor.files.RepairFiles;
+import dev.cairn.supervisor.protocol.RepairRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package dev.cairn.etcdutl.member;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.repair.BootstrapPlan;
-import dev.cairn.member.repair.Presence;
-import dev.cairn.member.repair.PresenceRound;
-import dev.cairn.member.repair.RepairFiles;
-import dev.cairn.member.repair.RepairRecord;
 import dev.cairn.member.stop.StartException;
+import dev.cairn.supervisor.files.RepairFiles;
+import dev.cairn.supervisor.join.PresenceRound;
+import dev.cairn.supervisor.protocol.BootstrapPlan;
+import dev.cairn.supervisor.protocol.Presence;
+import dev.cairn.supervisor.protocol.RepairRecord;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.proto.cairnpb.Diagnosis;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
 import java.io.IOException;
@@ -58,7 +58,7 @@ class RetriesTest {
 
         @Override
         public <S extends AbstractStub<S>, R> R call(
-                String endpoint, Function<ManagedChannel, S> service, Function<S, R> request) {
+                String endpoint, Function<Channel, S> service, Function<S, R> request) {
             throw new UnsupportedOperationException();
         }
 

@@ -1,7 +1,7 @@
 package dev.cairn.member.access;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;

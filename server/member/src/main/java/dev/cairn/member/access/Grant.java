@@ -8,7 +8,7 @@ import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.Operation;
 import dev.cairn.auth.RequestAuthorizer;
-import dev.cairn.member.api.EtcdErrors;
+import dev.cairn.member.request.EtcdErrors;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.proto.EtcdError;
 import java.util.concurrent.RejectedExecutionException;

@@ -2,10 +2,10 @@ package dev.cairn.member.access;
 
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.GrantRule;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EntryFields;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.entry.EntryFields;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.authpb.Permission;

@@ -2,8 +2,8 @@ package dev.cairn.member.access;
 
 import dev.cairn.auth.AuthSnapshot;
 import dev.cairn.auth.AuthStore;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 

@@ -1,8 +1,8 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.Mailbox;
-import dev.cairn.member.thread.QueueView;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.Mailbox;
+import dev.cairn.loops.QueueView;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.Message;

@@ -1,8 +1,8 @@
 package dev.cairn.member.apply;
 
 import dev.cairn.gotext.GoDuration;
-import dev.cairn.member.api.RequestKind;
-import dev.cairn.member.api.RequestText;
+import dev.cairn.member.entry.RequestKind;
+import dev.cairn.member.entry.RequestText;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;

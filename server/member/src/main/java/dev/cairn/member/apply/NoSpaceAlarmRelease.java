@@ -1,8 +1,8 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.thread.Duty;
+import dev.cairn.loops.Duty;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import java.util.concurrent.TimeUnit;

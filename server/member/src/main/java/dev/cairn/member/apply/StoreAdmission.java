@@ -1,8 +1,8 @@
 package dev.cairn.member.apply;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.WriteAdmission;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
+import dev.cairn.member.request.WriteAdmission;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.AlarmRequest;
 import dev.cairn.proto.etcdserverpb.AlarmType;

@@ -1,9 +1,9 @@
 package dev.cairn.member.corruption;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdErrors;
-import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.EtcdErrors;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import java.time.Duration;

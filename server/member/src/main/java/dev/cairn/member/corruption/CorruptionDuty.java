@@ -1,6 +1,6 @@
 package dev.cairn.member.corruption;
 
-import dev.cairn.member.thread.Duty;
+import dev.cairn.loops.Duty;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

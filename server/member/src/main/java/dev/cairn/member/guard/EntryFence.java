@@ -1,6 +1,6 @@
 package dev.cairn.member.guard;
 
-import dev.cairn.member.api.EntryFields;
+import dev.cairn.member.entry.EntryFields;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.mvcc.accounting.PrefixQuotas;
 import dev.cairn.raft.message.Message;

@@ -3,7 +3,6 @@ package dev.cairn.member.guard;
 import com.google.protobuf.ByteString;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
-import dev.cairn.member.repair.PresenceRound.Verdict;
 import dev.cairn.peers.Admission;
 import dev.cairn.peers.Claims;
 import dev.cairn.peers.Introduction;

@@ -1,9 +1,9 @@
 package dev.cairn.member.guard;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.PeerActivity;
-import dev.cairn.member.thread.Duty;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,10 @@
 package dev.cairn.member.lease;
 
 import dev.cairn.lease.Lessor;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.LeaderLessor;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.member.thread.PeriodicDuties;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.loops.PeriodicDuties;
+import dev.cairn.member.request.Completion;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,8 @@
 package dev.cairn.member.lease;
 
 import dev.cairn.lease.Lessor;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.NanoClock;
 
 /**
  * Promotes the lessor while this member leads, so that it measures time and looks for expired leases. The Raft loop

@@ -1,6 +1,6 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.member.thread.Duty;
+import dev.cairn.loops.Duty;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.slf4j.Logger;

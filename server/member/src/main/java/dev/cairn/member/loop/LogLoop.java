@@ -1,9 +1,9 @@
 package dev.cairn.member.loop;
 
 import dev.cairn.failpoint.FailPoint;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.Mailbox;
-import dev.cairn.member.thread.QueueView;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.Mailbox;
+import dev.cairn.loops.QueueView;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.HardState;
 import dev.cairn.raft.message.Message;

@@ -1,8 +1,8 @@
 package dev.cairn.member.loop;
 
 import dev.cairn.gotext.GoErrors;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.membership.MemberIdentity;
-import dev.cairn.member.thread.Duty;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.wal.WalEntries;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.cairn.member.loop;
 
 import dev.cairn.config.ServerConfig;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.raft.DroppedEntries;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.PeerProgress;

@@ -1,9 +1,9 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.DutyThread;
-import dev.cairn.member.thread.SharedDuty;
-import dev.cairn.member.thread.WatchedLoop;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.DutyThread;
+import dev.cairn.loops.SharedDuty;
+import dev.cairn.loops.WatchedLoop;
 import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.function.BiConsumer;

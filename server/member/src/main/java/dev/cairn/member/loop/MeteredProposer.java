@@ -1,8 +1,8 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.RequestKind;
+import dev.cairn.member.entry.RequestKind;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;

@@ -1,6 +1,6 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.member.api.EntryFields;
+import dev.cairn.member.entry.EntryFields;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;

@@ -1,14 +1,14 @@
 package dev.cairn.member.loop;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
+import dev.cairn.loops.Mailbox;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.loops.QueueView;
 import dev.cairn.member.membership.ChangeListener;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.EntrySettings;
 import dev.cairn.member.membership.RaftGroup;
-import dev.cairn.member.thread.Mailbox;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.member.thread.QueueView;
+import dev.cairn.member.request.Completion;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.RaftStatus;

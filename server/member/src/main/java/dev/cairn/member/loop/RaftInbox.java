@@ -1,7 +1,7 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.member.thread.Mailbox;
-import dev.cairn.member.thread.QueueView;
+import dev.cairn.loops.Mailbox;
+import dev.cairn.loops.QueueView;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.Message;

@@ -2,8 +2,8 @@ package dev.cairn.member.loop;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.failpoint.FailPoint;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.apply.ApplyLoop;
-import dev.cairn.member.thread.Duty;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.raft.MemoryRaftStorage;
 import dev.cairn.raft.RaftNode;

@@ -1,10 +1,10 @@
 package dev.cairn.member.loop;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.ReadGate;
-import dev.cairn.member.thread.NanoClock;
-import dev.cairn.member.thread.QueueView;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.loops.QueueView;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.proto.EtcdError;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

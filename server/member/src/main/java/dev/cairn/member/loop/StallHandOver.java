@@ -1,13 +1,13 @@
 package dev.cairn.member.loop;
 
 import dev.cairn.incident.Incident;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.MemberStatus;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.RaftGroup;
-import dev.cairn.member.thread.Duty;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.MemberStatus;
 import dev.cairn.threads.ThreadOwner;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,7 +1,7 @@
 package dev.cairn.member.loop;
 
-import dev.cairn.member.api.MemberStatus;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.member.request.MemberStatus;
 import java.util.function.LongSupplier;
 
 /**

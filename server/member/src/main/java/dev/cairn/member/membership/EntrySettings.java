@@ -1,7 +1,7 @@
 package dev.cairn.member.membership;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.EntryFields;
+import dev.cairn.member.entry.EntryFields;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.etcdserverpb.LeaseGrantRequest;
 import dev.cairn.raft.message.ConfChangeType;

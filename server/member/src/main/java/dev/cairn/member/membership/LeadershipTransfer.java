@@ -1,7 +1,7 @@
 package dev.cairn.member.membership;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.MemberStatus;
 import dev.cairn.proto.EtcdError;
 import java.time.Duration;
 import java.util.ArrayList;

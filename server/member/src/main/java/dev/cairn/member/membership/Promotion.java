@@ -1,6 +1,6 @@
 package dev.cairn.member.membership;
 
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package dev.cairn.member.membership;
 
-import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.request.MemberStatus;
 import java.util.List;
 
 /**

@@ -1,10 +1,10 @@
 package dev.cairn.member.membership;
 
 import dev.cairn.incident.Incident;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.MemberStatus;
-import dev.cairn.member.api.ReadGate;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.MemberStatus;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.threads.ThreadOwner;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

@@ -3,7 +3,6 @@ package dev.cairn.member.meter;
 import dev.cairn.config.FeatureGate;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.lease.LeaseMeter;
-import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.apply.Alarms;
 import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.member.guard.DivergenceGuard;
@@ -13,13 +12,13 @@ import dev.cairn.member.loop.ReadIndexListener;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Reconfiguration;
 import dev.cairn.member.membership.Replica;
+import dev.cairn.member.request.MemberStatus;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.EtcdVersion;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.telemetry.metrics.Metrics;
-import dev.cairn.telemetry.metrics.RepairMetrics;
 import dev.cairn.telemetry.metrics.ServerMetrics;
 import dev.cairn.watch.WatchHub;
 import java.util.function.LongSupplier;
@@ -45,10 +44,6 @@ public final class MemberMeter
     /** For the parts that count by themselves. */
     public ServerMetrics server() {
         return metrics.server;
-    }
-
-    public RepairMetrics repair() {
-        return metrics.repair;
     }
 
     /** Connects the gauges of the server with their sources. */

@@ -1,6 +1,6 @@
 package dev.cairn.member.meter;
 
-import dev.cairn.member.thread.QueueView;
+import dev.cairn.loops.QueueView;
 import dev.cairn.memory.FillLevel;
 import dev.cairn.memory.MemoryAccount;
 import dev.cairn.memory.MemoryPlan;

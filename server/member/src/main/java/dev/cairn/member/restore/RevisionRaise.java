@@ -2,7 +2,7 @@ package dev.cairn.member.restore;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import dev.cairn.member.api.EntryFields;
+import dev.cairn.member.entry.EntryFields;
 import dev.cairn.mvcc.store.StoreReads;
 import dev.cairn.mvcc.store.StoreWrites;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;

@@ -1,10 +1,10 @@
 package dev.cairn.member.snapshot;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.MemberStatus;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.MemberStatus;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;

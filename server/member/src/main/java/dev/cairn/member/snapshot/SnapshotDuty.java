@@ -1,11 +1,11 @@
 package dev.cairn.member.snapshot;
 
 import dev.cairn.config.Release;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.loop.LogLoop;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.V2StoreFormat;
-import dev.cairn.member.thread.Duty;
 import dev.cairn.mvcc.Flusher;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;

@@ -1,9 +1,9 @@
 package dev.cairn.member.version;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.ReadGate;
 import dev.cairn.member.membership.Cluster;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.Proposer;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;

@@ -1,10 +1,10 @@
 package dev.cairn.member.version;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.MemberStatus;
-import dev.cairn.member.api.Proposer;
+import dev.cairn.loops.Duty;
 import dev.cairn.member.membership.Cluster;
-import dev.cairn.member.thread.Duty;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.MemberStatus;
+import dev.cairn.member.request.Proposer;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.proto.membershippb.ClusterVersionSetRequest;
 import dev.cairn.proto.membershippb.DowngradeInfoSetRequest;

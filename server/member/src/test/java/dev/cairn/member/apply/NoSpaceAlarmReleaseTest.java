@@ -2,7 +2,7 @@ package dev.cairn.member.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.range.StoreResponse;

@@ -5,11 +5,11 @@ import static dev.cairn.member.apply.ApplyFixture.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.member.api.FakeStatus;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.Replica;
+import dev.cairn.member.request.FakeStatus;
 import dev.cairn.member.stop.StopException;
 import dev.cairn.proto.etcdserverpb.AlarmType;
 import dev.cairn.proto.etcdserverpb.PutResponse;

@@ -3,9 +3,9 @@ package dev.cairn.member.corruption;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.corruption.PeerHashes.Failure;
 import dev.cairn.member.corruption.PeerHashes.Response;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.HashKv;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.proto.EtcdError;

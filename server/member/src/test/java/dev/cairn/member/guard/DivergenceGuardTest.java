@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The rules one by one, and whom they must not hit. The simulation's {@code HistoriesTest} runs whole members. */
+/** The rules one by one, and whom they must not hit. The simulation's {@code DivergencesTest} runs whole members. */
 class DivergenceGuardTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long LEARNER = 4;

@@ -2,8 +2,8 @@ package dev.cairn.member.guard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.EntryFields;
-import dev.cairn.member.api.QuotaEntry;
+import dev.cairn.member.entry.EntryFields;
+import dev.cairn.member.entry.QuotaEntry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;

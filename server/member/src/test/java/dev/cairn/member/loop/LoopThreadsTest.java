@@ -2,8 +2,8 @@ package dev.cairn.member.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.Mailbox;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.Mailbox;
 import dev.cairn.threads.ThreadOwner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

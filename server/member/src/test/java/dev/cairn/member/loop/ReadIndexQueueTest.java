@@ -3,8 +3,8 @@ package dev.cairn.member.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.NanoClock;
+import dev.cairn.member.request.Completion;
 import dev.cairn.proto.EtcdError;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,12 +3,12 @@ package dev.cairn.member.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.FakeStatus;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.membership.RaftGroup;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.FakeStatus;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;

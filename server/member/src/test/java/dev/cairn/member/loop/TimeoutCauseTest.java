@@ -2,7 +2,7 @@ package dev.cairn.member.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.proto.EtcdError;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static dev.cairn.member.loop.PairedMember.fromOther;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.range.StoreResponse;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;

@@ -2,8 +2,8 @@ package dev.cairn.member.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.FakeStatus;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.FakeStatus;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;

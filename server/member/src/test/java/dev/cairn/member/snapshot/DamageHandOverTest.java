@@ -2,10 +2,10 @@ package dev.cairn.member.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.FakeStatus;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.FakeStatus;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;

@@ -2,9 +2,9 @@ package dev.cairn.member.version;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cairn.member.api.Completion;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;

@@ -1,7 +1,7 @@
 package dev.cairn.proxy.rpc;
 
 import dev.cairn.config.ConfigException;
-import dev.cairn.transport.net.EventLoops;
+import dev.cairn.transport.eventloop.EventLoops;
 import io.grpc.Channel;
 import java.util.EnumMap;
 import java.util.List;

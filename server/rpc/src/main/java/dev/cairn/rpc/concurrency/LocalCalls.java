@@ -1,9 +1,9 @@
 package dev.cairn.rpc.concurrency;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.loops.DelayedTasks;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.Grant;
-import dev.cairn.member.thread.DelayedTasks;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.LeaseGrpc;
 import dev.cairn.proto.etcdserverpb.LeaseKeepAliveRequest;

@@ -1,7 +1,7 @@
 package dev.cairn.storage.directory;
 
 import com.google.protobuf.ByteString;
-import dev.cairn.member.api.V2Entry;
+import dev.cairn.member.entry.V2Entry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.stop.Runbook;

@@ -1,7 +1,7 @@
 package dev.cairn.storage.directory;
 
 import dev.cairn.files.Directories;
-import dev.cairn.member.api.EntryFields;
+import dev.cairn.member.entry.EntryFields;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
 import dev.cairn.member.membership.MemberIdentity;

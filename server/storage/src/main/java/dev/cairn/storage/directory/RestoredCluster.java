@@ -4,7 +4,7 @@ import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.dns.Names;
-import dev.cairn.member.membership.BootstrapMembers;
+import dev.cairn.member.BootstrapMembers;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.stop.StartException;

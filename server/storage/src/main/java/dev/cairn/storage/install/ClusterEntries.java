@@ -1,7 +1,7 @@
 package dev.cairn.storage.install;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.cairn.member.api.V2Entry;
+import dev.cairn.member.entry.V2Entry;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.raft.message.Entry;
 import dev.cairn.raft.message.EntryType;

@@ -1,6 +1,6 @@
 package dev.cairn.storage.install;
 
-import dev.cairn.member.api.V2Entry;
+import dev.cairn.member.entry.V2Entry;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.IntendedMembers;
 import dev.cairn.member.membership.Member;

@@ -2,8 +2,8 @@ package dev.cairn.storage.scrub;
 
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.incident.Incident;
-import dev.cairn.member.thread.Duty;
-import dev.cairn.member.thread.NanoClock;
+import dev.cairn.loops.Duty;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.mvcc.store.StoreExports;
 import dev.cairn.telemetry.metrics.ScrubMetrics;
 import dev.cairn.threads.ThreadOwner;

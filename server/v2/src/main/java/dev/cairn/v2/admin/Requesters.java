@@ -8,7 +8,7 @@ import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.password.PasswordVerifier;
 import dev.cairn.member.access.Access;
 import dev.cairn.member.access.CallerIdentity;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.threads.FairExecutor;
 import dev.cairn.transport.http.HttpConnection;

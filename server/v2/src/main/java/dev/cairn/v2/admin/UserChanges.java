@@ -2,10 +2,10 @@ package dev.cairn.v2.admin;
 
 import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthStore;
-import dev.cairn.member.api.Completion;
-import dev.cairn.member.api.EtcdErrors;
-import dev.cairn.member.api.Proposer;
-import dev.cairn.member.api.ReadGate;
+import dev.cairn.member.request.Completion;
+import dev.cairn.member.request.EtcdErrors;
+import dev.cairn.member.request.Proposer;
+import dev.cairn.member.request.ReadGate;
 import dev.cairn.proto.EtcdError;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
 import dev.cairn.transport.http.HttpResponse;

@@ -3,7 +3,7 @@ package dev.cairn.v2.http;
 import dev.cairn.admin.audit.AuditLog;
 import dev.cairn.admin.audit.AuditRecord;
 import dev.cairn.config.AuditSettings;
-import dev.cairn.member.api.MemberStatus;
+import dev.cairn.member.request.MemberStatus;
 import dev.cairn.memory.MemoryQueue.Ticket;
 import dev.cairn.memory.ResponseLanes;
 import dev.cairn.memory.ResponseReservation;

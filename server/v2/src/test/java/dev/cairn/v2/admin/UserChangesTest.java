@@ -6,7 +6,7 @@ import dev.cairn.auth.AuthException;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.UserTokens;
-import dev.cairn.member.api.Completion;
+import dev.cairn.member.request.Completion;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;

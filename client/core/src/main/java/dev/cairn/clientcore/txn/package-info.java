@@ -1,5 +1,0 @@
-/** Pure functions on nested transactions and their results. */
-@NullMarked
-package dev.cairn.clientcore.txn;
-
-import org.jspecify.annotations.NullMarked;
