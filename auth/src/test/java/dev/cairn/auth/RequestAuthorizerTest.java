@@ -330,14 +330,11 @@ class RequestAuthorizerTest {
 
     private static RequestOp op(Message request) {
         RequestOp.Builder op = RequestOp.newBuilder();
-        if (request instanceof RangeRequest range) {
-            op.setRequestRange(range);
-        } else if (request instanceof PutRequest put) {
-            op.setRequestPut(put);
-        } else if (request instanceof DeleteRangeRequest delete) {
-            op.setRequestDeleteRange(delete);
-        } else {
-            op.setRequestTxn((TxnRequest) request);
+        switch (request) {
+            case RangeRequest range -> op.setRequestRange(range);
+            case PutRequest put -> op.setRequestPut(put);
+            case DeleteRangeRequest delete -> op.setRequestDeleteRange(delete);
+            default -> op.setRequestTxn((TxnRequest) request);
         }
         return op.build();
     }
@@ -695,10 +692,10 @@ class RequestAuthorizerTest {
     private RequestOp operation(Random random, int depth, Model model) {
         String[] keys = nonEmpty(random);
         boolean prevKv = random.nextInt(4) == 0;
-        switch (random.nextInt(depth > 0 ? 4 : 3)) {
+        return switch (random.nextInt(depth > 0 ? 4 : 3)) {
             case 0 -> {
                 model.reads(keys[0], keys[1]);
-                return op(range(keys[0], keys[1]));
+                yield op(range(keys[0], keys[1]));
             }
             case 1 -> {
                 long lease = random.nextInt(3) == 0 ? random.nextInt(5) : 0;
@@ -707,19 +704,17 @@ class RequestAuthorizerTest {
                 if (prevKv) {
                     model.reads(keys[0], "");
                 }
-                return op(put(keys[0], lease, prevKv));
+                yield op(put(keys[0], lease, prevKv));
             }
             case 2 -> {
                 model.writes(keys[0], keys[1]);
                 if (prevKv) {
                     model.reads(keys[0], keys[1]);
                 }
-                return op(delete(keys[0], keys[1], prevKv));
+                yield op(delete(keys[0], keys[1], prevKv));
             }
-            default -> {
-                return op(tree(random, depth - 1, model));
-            }
-        }
+            default -> op(tree(random, depth - 1, model));
+        };
     }
 
     /** A range that contains at least one letter. */

@@ -50,7 +50,7 @@ public final class BoltPlan {
         }
 
         PageFill leaf() {
-            return levels.get(0).fill;
+            return levels.getFirst().fill;
         }
 
         void add(int keyBytes, long valueBytes) {
@@ -102,7 +102,7 @@ public final class BoltPlan {
                 flush(at);
             }
             long page = nextPage;
-            nextPage += levels.get(levels.size() - 1).fill.pages();
+            nextPage += levels.getLast().fill.pages();
             return page;
         }
     }

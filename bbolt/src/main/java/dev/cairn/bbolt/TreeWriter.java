@@ -180,7 +180,7 @@ final class TreeWriter {
     /** The page to be stored inline in the parent; null if the tree is too large for that. */
     @Nullable
     ByteBuffer inlinePage() {
-        Level leaf = levels.get(0);
+        Level leaf = levels.getFirst();
         return levels.size() == 1 && leaf.fill.isInline() ? leaf.encode(0, 0, (int) leaf.fill.bytes()) : null;
     }
 
@@ -189,6 +189,6 @@ final class TreeWriter {
         for (int at = 0; at < levels.size() - 1; at++) {
             flush(at);
         }
-        return write(levels.get(levels.size() - 1));
+        return write(levels.getLast());
     }
 }

@@ -336,7 +336,7 @@ public final class Bench implements Callable<Integer> {
 
     /** The figures that have a target, or else the first one: a line each. */
     private static String lastPair(Workload workload, Results.Measurement measurement) {
-        Results.Pair pair = measurement.pairs().get(measurement.pairs().size() - 1);
+        Results.Pair pair = measurement.pairs().getLast();
         List<Figure> figures = workload.targets().isEmpty()
                 ? measurement.figures().subList(0, 1)
                 : workload.targets().stream().map(Target::figure).distinct().toList();

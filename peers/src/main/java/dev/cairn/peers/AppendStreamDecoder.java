@@ -116,7 +116,7 @@ final class AppendStreamDecoder implements StreamDecoder {
         }
         List<Entry> all = message.entries();
         term = message.term();
-        index = all.isEmpty() ? message.index() : all.get(all.size() - 1).index();
+        index = all.isEmpty() ? message.index() : all.getLast().index();
         return message;
     }
 }

@@ -34,8 +34,6 @@ final class AppendStreamEncoder implements StreamEncoder {
         out.writeByte(AppendStreamFormat.FULL_APPEND);
         MessageStreamFormat.write(message, out);
         term = message.term();
-        index = entries.isEmpty()
-                ? message.index()
-                : entries.get(entries.size() - 1).index();
+        index = entries.isEmpty() ? message.index() : entries.getLast().index();
     }
 }

@@ -51,10 +51,10 @@ final class SegmentScan {
      * @throws WalException.Damaged if a record is wrong in any other way
      */
     boolean next() throws IOException {
-        switch (frames.read()) {
+        return switch (frames.read()) {
             case RECORD -> {
                 check();
-                return true;
+                yield true;
             }
             case END -> {
                 if (frames.offset() == 0) {
@@ -63,12 +63,11 @@ final class SegmentScan {
                 if (last && WalTail.holdsLaterBatch(channel, frames.offset(), false)) {
                     throw damaged("unexpected zero bytes before later records");
                 }
-                return false;
+                yield false;
             }
             case BEYOND_END -> throw tornUnlessLaterBatch("record length exceeds end of file", false);
             case MALFORMED -> throw tornIfSectorLost("invalid record");
-        }
-        throw new AssertionError("unreachable");
+        };
     }
 
     int type() {

@@ -33,7 +33,7 @@ public final class WalDirectory {
             return false;
         }
         try (FileChannel last =
-                FileChannel.open(directory.resolve(names.get(names.size() - 1).fileName()))) {
+                FileChannel.open(directory.resolve(names.getLast().fileName()))) {
             return last.tryLock(0, Long.MAX_VALUE, true) == null;
         }
     }

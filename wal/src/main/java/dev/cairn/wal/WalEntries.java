@@ -62,10 +62,10 @@ public final class WalEntries {
     public List<Entry> read(Wanted wanted) throws IOException {
         List<WalReader.Held> locked = held.get();
         List<WalSegmentName> segments = WalDirectory.segmentsFrom(directory, wanted.first());
-        Batch batch = new Batch(wanted, placeBefore(wanted.first(), segments.get(0)));
+        Batch batch = new Batch(wanted, placeBefore(wanted.first(), segments.getFirst()));
         for (WalSegmentName segment : segments) {
             // A newer segment is locked, but has none of the entries.
-            boolean known = segment.compareTo(locked.get(locked.size() - 1).name()) <= 0;
+            boolean known = segment.compareTo(locked.getLast().name()) <= 0;
             if (known && segment.sequence() >= batch.place.sequence() && !batch.full) {
                 read(segment, locked, batch);
             }

@@ -120,7 +120,7 @@ public final class WalReader implements AutoCloseable {
      * the log. Snapshot files are written before the record, so a file without a record here must not be used.
      */
     public static List<SnapshotMetadata> validSnapshots(Path directory) throws IOException {
-        return validSnapshots(directory, existing(directory).get(0));
+        return validSnapshots(directory, existing(directory).getFirst());
     }
 
     /**
@@ -138,7 +138,7 @@ public final class WalReader implements AutoCloseable {
             read = Math.min(Math.max(1, 2 * read), names.size());
             found = validSnapshots(directory, names.get(names.size() - read));
         }
-        return found.isEmpty() ? Optional.empty() : Optional.of(found.get(found.size() - 1));
+        return found.isEmpty() ? Optional.empty() : Optional.of(found.getLast());
     }
 
     private static List<WalSegmentName> existing(Path directory) throws IOException {
@@ -252,8 +252,8 @@ public final class WalReader implements AutoCloseable {
     }
 
     private void scan(Path file, FileChannel channel, WalSegmentName name, EntrySink log) throws IOException {
-        boolean first = name.equals(names.get(0));
-        boolean last = name.equals(names.get(names.size() - 1));
+        boolean first = name.equals(names.getFirst());
+        boolean last = name.equals(names.getLast());
         SegmentScan scan = new SegmentScan(file, channel, crc, first, last);
         for (int record = 0; scan.next(); record++) {
             if (record == 1 && scan.type() != WalFormat.TYPE_METADATA) {
@@ -307,7 +307,9 @@ public final class WalReader implements AutoCloseable {
 
     /** Whether the log has had no entry so far, and no snapshot record but the one with which each log is created. */
     private boolean isAtBeginning() {
-        return entryTermMax == 0 && snapshots.size() == 1 && snapshots.get(0).index() == 0;
+        return entryTermMax == 0
+                && snapshots.size() == 1
+                && snapshots.getFirst().index() == 0;
     }
 
     /** Discards the entries that were passed on: the log now ends at or before the index from which it is read. */
@@ -361,6 +363,6 @@ public final class WalReader implements AutoCloseable {
     }
 
     private Path lastFile() {
-        return directory.resolve(names.get(names.size() - 1).fileName());
+        return directory.resolve(names.getLast().fileName());
     }
 }

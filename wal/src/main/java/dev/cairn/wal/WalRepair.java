@@ -25,7 +25,7 @@ public final class WalRepair {
         if (segments.isEmpty()) {
             throw new WalException.NotFound("no log in " + directory);
         }
-        Path file = directory.resolve(segments.get(segments.size() - 1).fileName());
+        Path file = directory.resolve(segments.getLast().fileName());
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             if (!SegmentFile.lock(channel)) {
                 throw new WalException.Locked(file);

@@ -175,7 +175,7 @@ public final class WalWriter implements AutoCloseable {
 
     /** The number of the oldest segment that is still locked. Thread-safe; needed by {@link WalDirectory#purge}. */
     public long firstHeldSequence() {
-        return published.get(0).name().sequence();
+        return published.getFirst().name().sequence();
     }
 
     /** The number of segments that no snapshot has released yet. Thread-safe. */
@@ -209,7 +209,7 @@ public final class WalWriter implements AutoCloseable {
                 appender.entry(entries.get(i));
             }
             if (!entries.isEmpty()) {
-                lastIndex = entries.get(entries.size() - 1).index();
+                lastIndex = entries.getLast().index();
                 entriesUnsynced = true;
                 preparer.appended(appender.end() - start);
             }

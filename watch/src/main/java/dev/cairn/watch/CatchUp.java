@@ -189,7 +189,7 @@ final class CatchUp {
                 from,
                 from < compacted
                         ? held(Objects.requireNonNull(readersByRevision.get(from))
-                                .get(0))
+                                .getFirst())
                         : null);
         if (sweeps) {
             sweepFrom = next;
@@ -388,7 +388,7 @@ final class CatchUp {
         if (place == null || place.get(reader.position) != reader) {
             throw new IllegalStateException("missing reader at revision " + reader.next);
         }
-        Reader last = place.remove(place.size() - 1);
+        Reader last = place.removeLast();
         if (last != reader) {
             last.position = reader.position;
             place.set(reader.position, last);

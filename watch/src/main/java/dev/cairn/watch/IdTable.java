@@ -80,7 +80,7 @@ final class IdTable<E> extends AbstractCollection<E> {
     private void splitIfLong(ArrayList<E> run) {
         if (run.size() > RUN_MAX) {
             List<E> upper = run.subList(run.size() / 2, run.size());
-            runs.put(idOf.applyAsLong(upper.get(0)), new ArrayList<>(upper));
+            runs.put(idOf.applyAsLong(upper.getFirst()), new ArrayList<>(upper));
             upper.clear();
             run.trimToSize();
         }

@@ -54,7 +54,7 @@ final class LongRevision {
         this.watcher = watcher;
         this.first = first;
         this.held = held;
-        Span last = spans.get(spans.size() - 1);
+        Span last = spans.getLast();
         for (Span span : spans) {
             Runnable afterSending = span.equals(last) ? this::release : () -> {};
             parts.add(new ResponsePart(span.events(), span.bytes(), () -> read(span), afterSending));
@@ -78,8 +78,8 @@ final class LongRevision {
     private ByteString read(Span span) {
         List<Event> found = find(span);
         // A compaction at this very revision removes those of its events that later ones replace.
-        boolean complete = found.size() == span.scanned()
-                && found.get(found.size() - 1).revision().equals(span.to());
+        boolean complete =
+                found.size() == span.scanned() && found.getLast().revision().equals(span.to());
         if (!complete) {
             release();
             throw new IllegalStateException("events were compacted while they were sent");

@@ -116,8 +116,7 @@ final class LongRevisions {
                 return false;
             }
             measure(events, watchers.element());
-            position = new Revision(
-                    revision, events.get(events.size() - 1).revision().sub() + 1);
+            position = new Revision(revision, events.getLast().revision().sub() + 1);
             return true;
         }
 

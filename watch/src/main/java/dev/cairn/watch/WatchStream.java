@@ -503,7 +503,7 @@ public final class WatchStream {
             turnEvents.clear();
             return;
         }
-        LongRevision whole = turnEvents.get(0).whole();
+        LongRevision whole = turnEvents.getFirst().whole();
         if (whole != null && !whole.keep()) {
             endCompacted(watcher);
             return;
@@ -526,7 +526,7 @@ public final class WatchStream {
 
     /** Ends only this watcher. Once a message has begun, its loss would end the stream. */
     private void endCompacted(Watcher watcher) {
-        long revision = turnEvents.get(0).revision();
+        long revision = turnEvents.getFirst().revision();
         turnEvents.clear();
         hub.publisher().remove(List.of(watcher));
         if (backlog.compactPending(watcher, revision, hub.log().compactedRevision()) == State.LAGGING) {

@@ -87,7 +87,7 @@ public final class Kubeload implements AutoCloseable {
     /** Waits like {@link #awaitSuccess()}. */
     public Result result() throws IOException {
         awaitSuccess();
-        return new Result(JsonParser.parseString(lines.get(lines.size() - 1)).getAsJsonObject());
+        return new Result(JsonParser.parseString(lines.getLast()).getAsJsonObject());
     }
 
     @Override

@@ -152,7 +152,7 @@ public final class OpenLoop implements AutoCloseable {
 
         @Override
         public void onCompleted() {
-            run.nanos.recordValue(Math.min(HIGHEST_NANOS, Math.max(0, System.nanoTime() - due)));
+            run.nanos.recordValue(Math.clamp(System.nanoTime() - due, 0, HIGHEST_NANOS));
             run.close();
         }
     }

@@ -131,7 +131,7 @@ public final class Members implements Channels, AutoCloseable {
 
     /** Adds a replica and returns when it serves. It is not one of {@link #all}; the caller must close it. */
     public Server addReplica(Path binary) throws IOException {
-        Ports ports = Ports.free(setting).get(0);
+        Ports ports = Ports.free(setting).getFirst();
         MemberAddRequest add = MemberAddRequest.newBuilder()
                 .addPeerURLs(ports.peerUrl())
                 .setIsLearner(true)
@@ -184,7 +184,7 @@ public final class Members implements Channels, AutoCloseable {
 
     /** The only member, or one of three. */
     public Server first() {
-        return all.get(0);
+        return all.getFirst();
     }
 
     /** The time from the start of the process until it serves; with three members, the longest one. */

@@ -60,7 +60,7 @@ record BytesWritten(Heading heading, int keys) implements Workload {
                 int puts = Math.max(load.clients(), run.plan().count(load.puts(keys)));
                 double before = members.bytesWritten();
                 run.closedLoop(members, command, load.clients(), Math.max(1, load.clients() / 10), puts);
-                if (load.equals(LOADS.get(LOADS.size() - 1))) {
+                if (load.equals(LOADS.getLast())) {
                     members.first().stop();
                 }
                 sample.add(load.figure(), (members.bytesWritten() - before) / puts);

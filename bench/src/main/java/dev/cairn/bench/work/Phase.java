@@ -139,10 +139,10 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
     }
 
     private Reading first() {
-        return readings.get(0);
+        return readings.getFirst();
     }
 
     private Reading last() {
-        return readings.get(readings.size() - 1);
+        return readings.getLast();
     }
 }

@@ -58,7 +58,7 @@ public record Page(List<KeyValue> keyValues, long revision, long count, Optional
 
     /** Returns the first key of this page. */
     public Optional<KeyValue> first() {
-        return keyValues.isEmpty() ? Optional.empty() : Optional.of(keyValues.get(0));
+        return keyValues.isEmpty() ? Optional.empty() : Optional.of(keyValues.getFirst());
     }
 
     /**

@@ -89,7 +89,7 @@ public final class BlockingClient implements EtcdClient {
 
     /** Logs in now, in the background, unless the token is still accepted. */
     public void refreshLogin() {
-        var unused = operations.request(EtcdCalls.catchUp(caller)).async();
+        var _ = operations.request(EtcdCalls.catchUp(caller)).async();
     }
 
     /** Returns a client with these settings whose {@link #close} ends the connection. */

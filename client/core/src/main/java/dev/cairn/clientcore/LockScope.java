@@ -26,7 +26,7 @@ final class LockScope {
         Objects.requireNonNull(work, "work");
         try (Lock lock = operations.tryLock(name, wait).awaitInterruptibly().orElseThrow(() -> taken(name, wait))) {
             Interrupter interrupter = new Interrupter();
-            var unused = lock.lost().thenRun(interrupter::interrupt);
+            var _ = lock.lost().thenRun(interrupter::interrupt);
             T result;
             try {
                 result = work.run(lock);

@@ -81,7 +81,7 @@ final class Dialer {
     /** Does the blocking work before a connection: it resolves the name again, and gets the current TLS context. */
     void prepare(MemberUrl url, Consumer<Route> onLoop) {
         preparing.values().removeIf(CompletableFuture::isDone);
-        var unused = preparing
+        var _ = preparing
                 .computeIfAbsent(url, absent -> CompletableFuture.supplyAsync(() -> routeTo(url), lookups))
                 .exceptionally(failure -> Route.failed("cannot prepare the connection: " + failure.getCause()))
                 .thenAcceptAsync(onLoop, loop);
@@ -141,7 +141,7 @@ final class Dialer {
             last.run();
             channels.forEach(ManagedChannel::shutdownNow);
             lookups.shutdownNow();
-            var unused = group.shutdownGracefully(0, CLOSE_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = group.shutdownGracefully(0, CLOSE_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
         });
         threads.awaitEnd(CLOSE_LIMIT);
     }

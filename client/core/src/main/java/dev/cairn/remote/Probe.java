@@ -214,7 +214,7 @@ final class Probe {
     }
 
     private void served() {
-        lateNanos = Math.max(LATE_NANOS_MIN, Math.min(LATE_NANOS_MAX, LATE_FACTOR * (network.nanoTime() - sentNanos)));
+        lateNanos = Math.clamp(LATE_FACTOR * (network.nanoTime() - sentNanos), LATE_NANOS_MIN, LATE_NANOS_MAX);
         pause(PAUSE_NANOS);
         report(Health.SERVING, "");
     }

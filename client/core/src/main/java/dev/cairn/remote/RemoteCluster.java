@@ -394,7 +394,7 @@ public final class RemoteCluster implements EndpointChooser {
         public void onLoginDue() {
             if (network.nanoTime() - loginNanos >= loginPauseNanos) {
                 loginNanos = network.nanoTime();
-                loginPauseNanos = Math.max(LOGIN_PAUSE_NANOS_MIN, Math.min(LOGIN_PAUSE_NANOS_MAX, 2 * loginPauseNanos));
+                loginPauseNanos = Math.clamp(2 * loginPauseNanos, LOGIN_PAUSE_NANOS_MIN, LOGIN_PAUSE_NANOS_MAX);
                 login.run();
             }
         }

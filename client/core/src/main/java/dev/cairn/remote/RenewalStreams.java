@@ -64,7 +64,7 @@ final class RenewalStreams {
 
     private void gather(PendingRenewal renewal) {
         if (gathered.isEmpty()) {
-            var unused = network.schedule(GATHERING_NANOS, this::sendGathered);
+            var _ = network.schedule(GATHERING_NANOS, this::sendGathered);
         }
         gathered.computeIfAbsent(Headers.tokenOf(renewal.headers), token -> new ArrayList<>())
                 .add(renewal);
@@ -144,7 +144,7 @@ final class RenewalStreams {
             own = new ArrayList<>(renewals);
             review = network.schedule(SLOW_NANOS, this::split);
             open.add(this);
-            PendingRenewal first = renewals.get(0);
+            PendingRenewal first = renewals.getFirst();
             call = link.openStream(
                     LeaseGrpc.getLeaseKeepAliveMethod(), first.headers, first.request, this::answered, this::closed);
         }
@@ -174,7 +174,7 @@ final class RenewalStreams {
                 return;
             }
             // The last renewal stays only if it is not behind a renewal that was given up.
-            int staying = own.get(0) == unanswered.get(0) ? (own.size() + 1) / 2 : own.size() / 2;
+            int staying = own.getFirst() == unanswered.getFirst() ? (own.size() + 1) / 2 : own.size() / 2;
             List<PendingRenewal> leaving = own.subList(staying, own.size());
             if (!leaving.isEmpty() && open.size() < SPLIT_BATCHES_MAX) {
                 send(leaving);
@@ -191,8 +191,8 @@ final class RenewalStreams {
         /** A refusal, as for a missing permission, is meant only for the renewal whose turn it was. */
         private void closed(Status status) {
             end();
-            if (!unanswered.isEmpty() && own.contains(unanswered.get(0))) {
-                unanswered.get(0).end(status);
+            if (!unanswered.isEmpty() && own.contains(unanswered.getFirst())) {
+                unanswered.getFirst().end(status);
             }
             own.forEach(renewal -> renewal.end(status.getCode() == Status.Code.UNAVAILABLE ? status : NOT_REACHED));
         }

@@ -127,11 +127,11 @@ final class Search {
     private boolean isOld(Probe probe) {
         long now = network.nanoTime();
         return now - probe.createdNanos
-                >= Math.max(KEEP_NANOS_MIN, Math.min(KEEP_NANOS_MAX, (now - createdNanos) / KEEP_DIVISOR));
+                >= Math.clamp((now - createdNanos) / KEEP_DIVISOR, KEEP_NANOS_MIN, KEEP_NANOS_MAX);
     }
 
     private void after(long nanos, Runnable task) {
-        var unused = network.schedule(nanos, () -> {
+        var _ = network.schedule(nanos, () -> {
             if (!over) {
                 task.run();
             }

@@ -179,7 +179,7 @@ class KeptKeyTest {
     @Test
     void shouldRenewKeysOfAnyAgeTogether() {
         for (int i = 0; i < 100; i++) {
-            var unused = SimulatedEngine.keep(client, KEY + i);
+            var _ = SimulatedEngine.keep(client, KEY + i);
             network.runFor(Duration.ofMillis(37));
         }
         settle();

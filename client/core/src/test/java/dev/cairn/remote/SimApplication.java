@@ -65,14 +65,14 @@ final class SimApplication {
         network.every(Duration.ofMillis(1100), this::write);
         network.every(Duration.ofMillis(400), () -> {
             // These responses keep the connection busy at a member that has no quorum.
-            var unused = client.async().get(Query.key(DATA + 0).serializable());
+            var _ = client.async().get(Query.key(DATA + 0).serializable());
             checkLock();
         });
     }
 
     /** Runs the action as a task of its own, because a future would swallow a failed assertion. */
     private <T> void whenDone(CompletableFuture<T> call, BiConsumer<T, Throwable> action) {
-        var unused = call.whenComplete((result, failure) -> network.execute(() -> action.accept(result, failure)));
+        var _ = call.whenComplete((result, failure) -> network.execute(() -> action.accept(result, failure)));
     }
 
     private <T> void untilDone(Supplier<CompletableFuture<T>> call, Consumer<T> then) {
@@ -104,7 +104,7 @@ final class SimApplication {
     private void update(KeptKey kept) {
         if (writes) {
             keptValue = ledger.newValue();
-            var unused = SimulatedEngine.update(client, kept, keptValue);
+            var _ = SimulatedEngine.update(client, kept, keptValue);
         }
     }
 

@@ -93,7 +93,7 @@ final class SimNetwork implements Network {
     }
 
     void after(long nanos, Runnable task) {
-        var unused = schedule(nanos, task);
+        var _ = schedule(nanos, task);
     }
 
     void every(Duration period, Runnable task) {

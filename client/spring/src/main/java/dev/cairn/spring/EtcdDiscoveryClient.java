@@ -118,7 +118,7 @@ final class EtcdDiscoveryClient implements DiscoveryClient, AutoCloseable {
             take(loaded.view());
             cache = loaded;
         }
-        var unused = loaded.updates().forEach(this::follow).ended().whenComplete((none, failure) -> {
+        var _ = loaded.updates().forEach(this::follow).ended().whenComplete((none, failure) -> {
             // The next call loads the keys again, or fails.
             cache = null;
             loaded.close();

@@ -60,12 +60,12 @@ public final class EtcdMember {
 
     /** The address for clients. */
     public URI clientUri() {
-        return URI.create(config.advertiseClientUrls().get(0).text());
+        return URI.create(config.advertiseClientUrls().getFirst().text());
     }
 
     /** The peer URL in etcd's list of members. Unless an option sets it, only members of this cluster resolve it. */
     public URI peerUri() {
-        return URI.create(config.initialAdvertisePeerUrls().get(0).text());
+        return URI.create(config.initialAdvertisePeerUrls().getFirst().text());
     }
 
     /**

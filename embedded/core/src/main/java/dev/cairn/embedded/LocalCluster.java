@@ -90,7 +90,7 @@ final class LocalCluster {
             checkStoredMembers(member);
         }
         if (settings.hasOutsidePeers()) {
-            awaitOutsidePeers(members.get(0));
+            awaitOutsidePeers(members.getFirst());
         } else {
             settle();
             moveLeadership(members.get(firstLeader));
@@ -141,7 +141,7 @@ final class LocalCluster {
 
     /** Whether the member follows a leader that belongs to another JVM or to another {@link EmbeddedEtcd}. */
     boolean isLedFromOutside() {
-        EtcdMember member = members.get(0);
+        EtcdMember member = members.getFirst();
         long leader = member.server().status().leader();
         return settings.hasOutsidePeers() && member.isRunning() && leader != 0 && leader != member.id();
     }
@@ -151,7 +151,7 @@ final class LocalCluster {
         if (!settings.hasOutsidePeers()) {
             return Optional.of(awaitLeader());
         }
-        EtcdMember member = members.get(0);
+        EtcdMember member = members.getFirst();
         await(member, deadline(), () -> isLedFromOutside() || isFollowed(member));
         return Optional.of(member).filter(EtcdMember::isLeader);
     }
@@ -216,7 +216,7 @@ final class LocalCluster {
     /** Makes a change through the leader, and waits until the members that reach it have applied the change. */
     <T> T administer(Function<Administration, T> change) {
         return call(() -> {
-            EtcdMember entry = settings.hasOutsidePeers() ? members.get(0) : awaitLeader();
+            EtcdMember entry = settings.hasOutsidePeers() ? members.getFirst() : awaitLeader();
             catchUp(entry);
             T result = change.apply(new Administration(entry.server(), deadline()));
             long applied = entry.server().status().committedIndex();
@@ -253,7 +253,7 @@ final class LocalCluster {
     /** If there can be a leader, waits until the members that reach it serve clients and are up to date. */
     void settle() {
         if (settings.hasOutsidePeers()) {
-            catchUp(members.get(0));
+            catchUp(members.getFirst());
         } else if (hasMajority()) {
             reachedBy(awaitLeader()).forEach(this::catchUp);
         }

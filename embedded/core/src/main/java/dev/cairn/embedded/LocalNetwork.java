@@ -58,7 +58,7 @@ final class LocalNetwork {
                     // Not a refusal, from which the member would conclude that its peer has ended.
                     throw new NoRouteToHostException("no route to " + advertised.text());
                 }
-                return PeerUrl.parse(to.config().listenPeerUrls().get(0).text());
+                return PeerUrl.parse(to.config().listenPeerUrls().getFirst().text());
             }
 
             @Override

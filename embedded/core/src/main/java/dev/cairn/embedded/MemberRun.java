@@ -146,12 +146,12 @@ final class MemberRun {
         List<Member> members = server().cluster().view().members();
         if (members.size() != 1
                 || given.stream().anyMatch(MemberOptions::isNominal)
-                || !members.get(0).peerUrls().stream().allMatch(MemberOptions::isNominal)) {
+                || !members.getFirst().peerUrls().stream().allMatch(MemberOptions::isNominal)) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> adopted = new CompletableFuture<>();
         server().reconfiguration()
-                .update(members.get(0).id(), given, Completion.of(view -> adopted.complete(null), error -> {
+                .update(members.getFirst().id(), given, Completion.of(view -> adopted.complete(null), error -> {
                     if (isRunning()) {
                         fail(new EmbeddedEtcdException("cannot change the peer URL: " + error.message()));
                     }

@@ -31,19 +31,16 @@ final class Conversions {
 
     static InternalRaftRequest.Builder proposal(Request request, long ttlSeconds) {
         InternalRaftRequest.Builder proposal = InternalRaftRequest.newBuilder();
-        if (request instanceof Request.Put put) {
-            proposal.setPut(Messages.put(put));
-        } else if (request instanceof Request.Delete delete) {
-            proposal.setDeleteRange(Messages.delete(delete));
-        } else if (request instanceof Request.Txn txn) {
-            proposal.setTxn(Messages.txn(txn));
-        } else if (request instanceof Request.Grant grant) {
-            proposal.setLeaseGrant(
-                    LeaseGrantRequest.newBuilder().setID(grant.lease()).setTTL(ttlSeconds));
-        } else if (request instanceof Request.Revoke revoke) {
-            proposal.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(revoke.lease()));
-        } else {
-            throw new IllegalArgumentException("not for the log: " + request);
+        switch (request) {
+            case Request.Put put -> proposal.setPut(Messages.put(put));
+            case Request.Delete delete -> proposal.setDeleteRange(Messages.delete(delete));
+            case Request.Txn txn -> proposal.setTxn(Messages.txn(txn));
+            case Request.Grant grant ->
+                proposal.setLeaseGrant(
+                        LeaseGrantRequest.newBuilder().setID(grant.lease()).setTTL(ttlSeconds));
+            case Request.Revoke revoke ->
+                proposal.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(revoke.lease()));
+            default -> throw new IllegalArgumentException("not for the log: " + request);
         }
         return proposal;
     }

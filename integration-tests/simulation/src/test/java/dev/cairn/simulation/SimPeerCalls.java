@@ -61,7 +61,7 @@ final class SimPeerCalls implements PeerCalls {
     }
 
     private void serve(SimProcess peer, HttpRequest request, CompletableFuture<PeerClient.Reply> reply) {
-        var unused = peer.peerRoutes.handle(request).thenAccept(response -> {
+        var _ = peer.peerRoutes.handle(request).thenAccept(response -> {
             confirmedAt = Math.max(confirmedAt, peer.checks.confirmedAt());
             var received = new PeerClient.Reply(response.status(), Map.of(), response.body());
             world.network()

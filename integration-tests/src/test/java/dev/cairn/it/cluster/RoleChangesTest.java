@@ -116,7 +116,7 @@ class RoleChangesTest {
 
     private static boolean changesPassword(ServerProcess member, String token, String password) {
         try (StubClient client = StubClient.of(member)) {
-            var unused = client.withToken(token)
+            var _ = client.withToken(token)
                     .auth()
                     .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
                             .setName("root")

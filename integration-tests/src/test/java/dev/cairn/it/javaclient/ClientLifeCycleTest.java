@@ -85,7 +85,7 @@ class ClientLifeCycleTest {
             client.watch(KeyRange.key("/a")).forEach(events -> note.run());
             CompletableFuture<Void> gate = new CompletableFuture<>();
             own.execute(gate::join);
-            var unused = client.async().put("/a", "").thenRun(note);
+            var _ = client.async().put("/a", "").thenRun(note);
 
             // A loss does not wait for the blocked executor.
             Lock lock = client.lock("/lock");

@@ -44,7 +44,7 @@ public final class LeaseKeeper implements AutoCloseable {
 
     public LeaseKeeper(StubClient member) {
         this.member = member.withHeader("hasleader", "true");
-        var unused = ticks.scheduleWithFixedDelay(this::sendDue, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = ticks.scheduleWithFixedDelay(this::sendDue, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Renews the lease soon, and from then on after each third of its TTL. */

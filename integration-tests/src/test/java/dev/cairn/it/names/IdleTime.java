@@ -28,7 +28,7 @@ final class IdleTime implements AutoCloseable {
                 idleMillis.addAndGet(SAMPLE_MILLIS);
             }
         };
-        var unused = sampler.scheduleAtFixedRate(sample, 0, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = sampler.scheduleAtFixedRate(sample, 0, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static boolean needsCore(ProcessHandle process) {

@@ -26,9 +26,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: "Try it beside your etcd" in {@code docs/operate/migration.md} prints what the page shows, and leaves etcd as it
- * was. Method: the test follows the page beside three members of the real etcd, with free loopback ports in place of its
- * addresses. SIGTERM stands in for Ctrl-C.
+ * Goal: "Try it beside your etcd" in {@code docs/operate/migration.md} prints what the page shows, and leaves etcd as
+ * it was. Method: the test follows the page beside three members of the real etcd, with free loopback ports in place of
+ * its addresses. SIGTERM stands in for Ctrl-C.
  */
 @Tag("long")
 @Tag("mixes")
@@ -120,7 +120,7 @@ class TrialManualTest {
 
     private String onLoopback(String text) {
         return ADDRESS.matcher(text)
-                .replaceAll(found -> addresses.computeIfAbsent(found.group(), unused -> "127.0.0.1:" + Ports.next()));
+                .replaceAll(found -> addresses.computeIfAbsent(found.group(), _ -> "127.0.0.1:" + Ports.next()));
     }
 
     private static void eventually(ThrowingRunnable assertion) {

@@ -236,6 +236,6 @@ class TutorialTest {
 
     private String withFreePorts(String original) {
         return PORT.matcher(original)
-                .replaceAll(port -> ports.computeIfAbsent(port.group(), unused -> String.valueOf(Ports.next())));
+                .replaceAll(port -> ports.computeIfAbsent(port.group(), _ -> String.valueOf(Ports.next())));
     }
 }

@@ -372,46 +372,55 @@ final class MultiUserCalls {
 
     private Call maintenance() {
         switch (random.nextInt(14)) {
-            case 0:
+            case 0 -> {
                 return new Call(Rpc.STATUS, StatusRequest.getDefaultInstance());
-            case 1:
+            }
+            case 1 -> {
                 return new Call(Rpc.HASH_KV, HashKVRequest.getDefaultInstance());
-            case 2:
+            }
+            case 2 -> {
                 return new Call(Rpc.DEFRAGMENT, DefragmentRequest.getDefaultInstance());
-            case 3:
+            }
+            case 3 -> {
                 return new Call(
                         Rpc.MEMBER_LIST,
                         MemberListRequest.newBuilder()
                                 .setLinearizable(random.nextBoolean())
                                 .build());
-            case 4:
+            }
+            case 4 -> {
                 MemberAddRequest.Builder add = MemberAddRequest.newBuilder().setIsLearner(random.nextBoolean());
                 if (random.nextBoolean()) {
                     add.addPeerURLs("not a url");
                 }
                 return new Call(Rpc.MEMBER_ADD, add.build());
-            case 5:
+            }
+            case 5 -> {
                 return new Call(
                         Rpc.MEMBER_REMOVE,
                         MemberRemoveRequest.newBuilder().setID(UNKNOWN_MEMBER).build());
-            case 6:
+            }
+            case 6 -> {
                 return new Call(
                         Rpc.MEMBER_UPDATE,
                         MemberUpdateRequest.newBuilder()
                                 .setID(UNKNOWN_MEMBER)
                                 .addPeerURLs("http://127.0.0.1:1")
                                 .build());
-            case 7:
+            }
+            case 7 -> {
                 return new Call(
                         Rpc.MEMBER_PROMOTE,
                         MemberPromoteRequest.newBuilder().setID(UNKNOWN_MEMBER).build());
-            case 8:
+            }
+            case 8 -> {
                 return new Call(
                         Rpc.MOVE_LEADER,
                         MoveLeaderRequest.newBuilder()
                                 .setTargetID(UNKNOWN_MEMBER)
                                 .build());
-            case 9:
+            }
+            case 9 -> {
                 return new Call(
                         Rpc.DOWNGRADE,
                         DowngradeRequest.newBuilder()
@@ -419,15 +428,18 @@ final class MultiUserCalls {
                                 .setVersion(List.of("3.6.0", "3.6", "3.5.0", "4.0.0", "three", "")
                                         .get(random.nextInt(6)))
                                 .build());
-            case 10, 11:
+            }
+            case 10, 11 -> {
                 return alarm(AlarmAction.GET, AlarmType.forNumber(random.nextInt(3)));
-            default:
+            }
+            default -> {
                 if (underAlarm == 0 && source.chance(300)) {
                     underAlarm = CALLS_UNDER_ALARM;
                     queued.add(new Call(Rpc.STATUS, StatusRequest.getDefaultInstance()).by(ROOT));
                     return alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT);
                 }
                 return alarm(AlarmAction.DEACTIVATE, AlarmType.forNumber(random.nextInt(3)));
+            }
         }
     }
 
@@ -445,18 +457,20 @@ final class MultiUserCalls {
     private Call concurrency() {
         ByteString name = source.key().concat(ByteString.copyFromUtf8("/lock" + names++));
         switch (random.nextInt(8)) {
-            case 0, 1:
+            case 0, 1 -> {
                 return new Call(
                         Rpc.LOCK,
                         LockRequest.newBuilder()
                                 .setName(name)
                                 .setLease(explicitLease())
                                 .build());
-            case 2:
+            }
+            case 2 -> {
                 ByteString held = locks.isEmpty() ? name : locks.get(random.nextInt(locks.size()));
                 return new Call(
                         Rpc.UNLOCK, UnlockRequest.newBuilder().setKey(held).build());
-            case 3, 4:
+            }
+            case 3, 4 -> {
                 return new Call(
                         Rpc.CAMPAIGN,
                         CampaignRequest.newBuilder()
@@ -464,25 +478,29 @@ final class MultiUserCalls {
                                 .setLease(explicitLease())
                                 .setValue(ByteString.copyFromUtf8("leader"))
                                 .build());
-            case 5:
+            }
+            case 5 -> {
                 ProclaimRequest.Builder proclaim =
                         ProclaimRequest.newBuilder().setValue(ByteString.copyFromUtf8("still leader"));
                 if (!leaders.isEmpty()) {
                     proclaim.setLeader(leaders.get(random.nextInt(leaders.size())));
                 }
                 return new Call(Rpc.PROCLAIM, proclaim.build());
-            case 6:
+            }
+            case 6 -> {
                 ResignRequest.Builder resign = ResignRequest.newBuilder();
                 if (!leaders.isEmpty()) {
                     resign.setLeader(leaders.get(random.nextInt(leaders.size())));
                 }
                 return new Call(Rpc.RESIGN, resign.build());
-            default:
+            }
+            default -> {
                 ByteString asked = leaders.isEmpty()
                         ? name
                         : leaders.get(random.nextInt(leaders.size())).getName();
                 return new Call(
                         Rpc.LEADER, LeaderRequest.newBuilder().setName(asked).build());
+            }
         }
     }
 

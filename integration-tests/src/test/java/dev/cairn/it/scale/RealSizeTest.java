@@ -93,7 +93,7 @@ class RealSizeTest {
             await().atMost(LIMIT).until(() -> lockKeys(cluster).size() == 2);
             List<String> queue = lockKeys(cluster);
             StubClient writer = connect(cluster.member(1));
-            var unused = load.scheduleAtFixedRate(
+            var _ = load.scheduleAtFixedRate(
                     () -> update(writer), 0, 1_000_000 / UPDATES_PER_SECOND, TimeUnit.MICROSECONDS);
 
             int joined = join(cluster);

@@ -82,7 +82,7 @@ final class Disturbances {
     void moveLeader(int member) {
         repeat(1, client -> {
             long target = client.any().status().getHeader().getMemberId();
-            var unused = client.any()
+            var _ = client.any()
                     .maintenance()
                     .moveLeader(
                             MoveLeaderRequest.newBuilder().setTargetID(target).build());
@@ -119,7 +119,7 @@ final class Disturbances {
                 .build();
         client.insist("the addition of a learner", () -> {
             if (withUrl(client, url).isEmpty()) {
-                var unused = client.any().cluster().memberAdd(add);
+                var _ = client.any().cluster().memberAdd(add);
             }
         });
     }
@@ -127,7 +127,7 @@ final class Disturbances {
     private static void removeLearner(SoakClient client, String url) {
         client.insist("the removal of a learner", () -> {
             for (long id : withUrl(client, url)) {
-                var unused = client.any()
+                var _ = client.any()
                         .cluster()
                         .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
             }
@@ -151,7 +151,7 @@ final class Disturbances {
             var change = AuthUserChangePasswordRequest.newBuilder()
                     .setName("root")
                     .setPassword("p" + admin.random.nextInt());
-            var unused = admin.any().auth().userChangePassword(change.build());
+            var _ = admin.any().auth().userChangePassword(change.build());
             Uninterruptibles.sleepUninterruptibly(200, TimeUnit.MILLISECONDS);
         });
         client.insist(

@@ -103,7 +103,7 @@ final class Workloads {
                 .build();
         client.insist("the quota", () -> {
             try {
-                var unused = client.any().stub(AdminGrpc::newBlockingStub).quotaSet(quota);
+                var _ = client.any().stub(AdminGrpc::newBlockingStub).quotaSet(quota);
             } catch (StatusRuntimeException e) {
                 if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
                     throw e;

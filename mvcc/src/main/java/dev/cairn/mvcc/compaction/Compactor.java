@@ -368,7 +368,7 @@ public final class Compactor {
             } else if (!full) {
                 current.position = Layout.revisionKey(firstPinned, 0);
             } else {
-                Revision last = batch.get(batch.size() - 1).revision();
+                Revision last = batch.getLast().revision();
                 current.position = Layout.revisionKey(last.main(), last.sub() + 1);
             }
             if (completed || removed > 0) {

@@ -99,7 +99,7 @@ public final class CountedChunks {
     /** These chunks together with those of the row; null when the row does not fit into a gap. */
     @Nullable
     CountedChunks with(Row row) {
-        ByteString start = row.chunks().get(0).first();
+        ByteString start = row.chunks().getFirst().first();
         ByteString end = row.end();
         int before = find(start);
         if (beginsWith(before, start)) {

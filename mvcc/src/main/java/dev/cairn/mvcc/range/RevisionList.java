@@ -28,7 +28,7 @@ final class RevisionList {
             inLast = 0;
             taken = CHUNK_BYTES;
         }
-        byte[] chunk = chunks.get(chunks.size() - 1);
+        byte[] chunk = chunks.getLast();
         long distance = revision.main() - lastMain;
         inLast = Varint.put(chunk, inLast, distance << 1 ^ distance >> 63);
         inLast = Varint.put(chunk, inLast, revision.sub());

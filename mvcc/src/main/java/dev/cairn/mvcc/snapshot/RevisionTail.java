@@ -86,7 +86,7 @@ public final class RevisionTail implements AutoCloseable {
                 found = cursor.next();
             }
             if (!rows.isEmpty()) {
-                long last = rows.get(rows.size() - 1).revision().main();
+                long last = rows.getLast().revision().main();
                 // Complete revisions are present as a whole, so the last one has no more rows.
                 boolean goesOn = found && Layout.revisionAt(cursor.key(), 0).main() == last;
                 complete = goesOn ? Math.max(complete, last - 1) : last;

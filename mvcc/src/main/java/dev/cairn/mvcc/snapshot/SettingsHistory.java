@@ -108,7 +108,7 @@ public final class SettingsHistory {
     public synchronized @Nullable Settings at(long revision, long knownIndex) {
         List<Entry> due =
                 entries.stream().filter(entry -> entry.revision() <= revision).toList();
-        Entry last = due.isEmpty() ? new Entry(oldestRevision, oldestIndex, List.of()) : due.get(due.size() - 1);
+        Entry last = due.isEmpty() ? new Entry(oldestRevision, oldestIndex, List.of()) : due.getLast();
         if (last.index() <= knownIndex) {
             return null;
         }

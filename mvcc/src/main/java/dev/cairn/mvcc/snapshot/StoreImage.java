@@ -78,9 +78,7 @@ public final class StoreImage implements AutoCloseable {
 
                 @Override
                 public void pair(ByteString key, ByteString value) {
-                    buckets.get(buckets.size() - 1)
-                            .pairs()
-                            .add(new Pair(key.asReadOnlyByteBuffer(), value.asReadOnlyByteBuffer()));
+                    buckets.getLast().pairs().add(new Pair(key.asReadOnlyByteBuffer(), value.asReadOnlyByteBuffer()));
                 }
             });
             return new StoreImage(state, pin, buckets, StoreAtStart.applied(view.txn()), newest(view.txn()));

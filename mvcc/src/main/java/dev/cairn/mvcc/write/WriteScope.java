@@ -196,7 +196,7 @@ public final class WriteScope implements AutoCloseable {
                 deleted += found.size();
                 left = found.isEmpty()
                         ? left
-                        : new KeyRange(found.get(found.size() - 1).key().concat(ZERO), range.end());
+                        : new KeyRange(found.getLast().key().concat(ZERO), range.end());
             } while (isBatch(found.size(), lengthOf(found)));
         }
         DeleteRangeResponse.Builder response =

@@ -47,7 +47,7 @@ public record AuditSettings(
         /** Reads {@code record} or {@code skip}, followed by conditions. */
         public static Rule parse(String text) throws ConfigException {
             List<String> words = List.of(text.strip().split("\\s+"));
-            if (!List.of("record", "skip").contains(words.get(0))) {
+            if (!List.of("record", "skip").contains(words.getFirst())) {
                 throw invalid(text, "it must begin with record or skip");
             }
             Map<String, String> conditions = new HashMap<>();
@@ -66,7 +66,7 @@ public record AuditSettings(
                             .filter(each -> each.text().equals(named))
                             .findAny()
                             .orElseThrow(() -> invalid(text, "kinds are read, write, login and admin"));
-            return new Rule(words.get(0).equals("record"), kind, conditions.get("user"), conditions.get("prefix"));
+            return new Rule(words.getFirst().equals("record"), kind, conditions.get("user"), conditions.get("prefix"));
         }
 
         private static ConfigException invalid(String rule, String reason) {

@@ -40,8 +40,9 @@ public final class CommandLine {
 
     private Outcome read() {
         if (!arguments.isEmpty()
-                && (arguments.get(0).equals("gateway") || arguments.get(0).equals("grpc-proxy"))) {
-            return printed(1, new ConfigException("this distribution does not include " + arguments.get(0)), "");
+                && (arguments.getFirst().equals("gateway")
+                        || arguments.getFirst().equals("grpc-proxy"))) {
+            return printed(1, new ConfigException("this distribution does not include " + arguments.getFirst()), "");
         }
         int positional;
         try {

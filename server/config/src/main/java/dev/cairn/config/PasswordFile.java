@@ -41,7 +41,7 @@ public final class PasswordFile {
         if (lines.size() != 1) {
             throw unusable(file, lines.isEmpty() ? "is empty" : "has several lines; keep only the password");
         }
-        String password = lines.get(0);
+        String password = lines.getFirst();
         if (password.startsWith("\uFEFF") || password.contains("\0")) {
             throw unusable(file, "has a byte order mark or a zero byte; save it as plain UTF-8");
         }

@@ -62,8 +62,8 @@ public enum Program {
                         .filter(command -> line.startsWith(command + " ") && command.length() > group.length())
                         .map(command -> other.owns("'" + command + "'", "command")))
                 .findFirst()
-                .or(() -> Spelling.nearest(words.get(0), known).map(name -> didYouMean(group + name)))
-                .or(() -> others().flatMap(other -> other.nearCommand(group, words.get(0)).stream())
+                .or(() -> Spelling.nearest(words.getFirst(), known).map(name -> didYouMean(group + name)))
+                .or(() -> others().flatMap(other -> other.nearCommand(group, words.getFirst()).stream())
                         .findFirst())
                 .orElse("");
     }

@@ -32,7 +32,7 @@ public final class StartupHint {
 
     /** The text for the terminal after a first try. */
     public static String of(ServerConfig config) {
-        String url = config.advertiseClientUrls().get(0).text();
+        String url = config.advertiseClientUrls().getFirst().text();
         return "\n" + Release.ownVersion() + " is ready. Clients connect to " + url
                 + consoleUrl(config)
                         .map(console -> "\nThe console is at " + console)

@@ -22,11 +22,11 @@ public interface Subcommand {
 
     /** Runs the subcommand that the first argument names and returns its exit status. Returns null if there is none. */
     static @Nullable Integer runNamed(List<String> arguments) throws InterruptedException {
-        if (arguments.isEmpty() || arguments.get(0).startsWith("-")) {
+        if (arguments.isEmpty() || arguments.getFirst().startsWith("-")) {
             return null;
         }
         for (Subcommand subcommand : ServiceLoader.load(Subcommand.class)) {
-            if (subcommand.name().equals(arguments.get(0))) {
+            if (subcommand.name().equals(arguments.getFirst())) {
                 return subcommand.run(arguments);
             }
         }

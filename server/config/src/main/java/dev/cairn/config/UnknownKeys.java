@@ -104,7 +104,7 @@ final class UnknownKeys {
     /** The first element stands for a list. Nested lists are not expanded, because aliases can make them huge. */
     private static String textOf(Object value) {
         if (value instanceof List<?> list) {
-            return !list.isEmpty() && list.get(0) instanceof String first ? first : "";
+            return !list.isEmpty() && list.getFirst() instanceof String first ? first : "";
         }
         return value instanceof String || value instanceof Boolean ? value.toString() : "";
     }

@@ -564,7 +564,7 @@ final class Validation {
         if (listen.isEmpty() || values.isGiven(Options.INITIAL_ADVERTISE_PEER_URLS)) {
             return;
         }
-        EtcdUrl first = listen.get(0);
+        EtcdUrl first = listen.getFirst();
         if (!first.host().equals("0.0.0.0")) {
             return;
         }

@@ -216,7 +216,7 @@ final class ClusterConnection {
         }
         try {
             X509Certificate own = Certificates.in(TlsFile.read(TlsPath.of("cert", Path.of(certificate))))
-                    .get(0);
+                    .getFirst();
             try {
                 own.checkValidity();
                 return Optional.empty();

@@ -101,7 +101,7 @@ final class CobraSyntax {
                 && spec.positionalParameters().isEmpty()) {
             String group = commands.stream().map(name -> name + " ").collect(Collectors.joining());
             throw refusal(new ConfigException(
-                    "unknown command " + GoText.quote(words.get(0)) + " for " + GoText.quote(spec.qualifiedName()),
+                    "unknown command " + GoText.quote(words.getFirst()) + " for " + GoText.quote(spec.qualifiedName()),
                     Program.ETCDUTL.commandHint(group, words, spec.subcommands().keySet())));
         }
     }
@@ -121,7 +121,7 @@ final class CobraSyntax {
         List<String> matches = ETCDS_COMMANDS.getOrDefault(command.getCommandName(), List.of()).stream()
                 .filter(name -> name.startsWith(word))
                 .toList();
-        return matches.size() == 1 ? matches.get(0) : word;
+        return matches.size() == 1 ? matches.getFirst() : word;
     }
 
     private void readFlags(List<String> words) {

@@ -145,7 +145,7 @@ final class DumpTableCommand implements Callable<Integer> {
                     return false;
                 }
             }
-            if (isAfterLast(bytes(piece.get(piece.size() - 1).key()))) {
+            if (isAfterLast(bytes(piece.getLast().key()))) {
                 return true;
             }
             piece.clear();

@@ -60,7 +60,7 @@ final class MemberSeedCommand implements Callable<Integer> {
         }
         List<String> names = List.copyOf(config.initialClusterMembers().keySet());
         if (names.indexOf(config.name()) > 0) {
-            out().println("Nothing to restore: this member joins " + names.get(0) + ", which is listed first.");
+            out().println("Nothing to restore: this member joins " + names.getFirst() + ", which is listed first.");
             return 0;
         }
         Duration limit = patience.limit();

@@ -127,7 +127,7 @@ final class Seeding {
         List<Branch> live = own.isPresent() ? own.get().liveBranches(scratch.resolve("own")) : List.of();
         if (!live.isEmpty() && live.stream().noneMatch(branch -> branch.contains(wanted.id()))) {
             throw new IOException("this member's own backups continue with branch "
-                    + BackupDirectory.hex(live.get(live.size() - 1).id()) + ", whose data a restore of branch "
+                    + BackupDirectory.hex(live.getLast().id()) + ", whose data a restore of branch "
                     + BackupDirectory.hex(wanted.id()) + " would discard. To keep that data, restore from the own"
                     + " backups, without --to-time, --to-revision and --branch. To discard it, run 'etcdutl backup"
                     + " choose' there, or give the member a new place for its backups");

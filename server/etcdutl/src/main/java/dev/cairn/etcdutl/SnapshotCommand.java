@@ -49,7 +49,7 @@ final class SnapshotCommand implements Runnable {
                 throw new CommandException(
                         "snapshot status requires exactly one argument", CommandException.BAD_ARGUMENTS);
             }
-            Path file = files.get(0);
+            Path file = files.getFirst();
             if (!Files.exists(file)) {
                 throw new CommandException("stat " + file + ": no such file or directory", CommandException.FAILURE);
             }

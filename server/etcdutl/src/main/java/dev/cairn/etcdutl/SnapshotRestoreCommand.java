@@ -124,7 +124,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             throw new CommandException(
                     "snapshot restore requires exactly one argument", CommandException.BAD_ARGUMENTS);
         }
-        BackupPlace place = new BackupPlace(files.get(0), keyFile.orElse(null));
+        BackupPlace place = new BackupPlace(files.getFirst(), keyFile.orElse(null));
 
         if (markCompacted != bumpRevision > 0) {
             throw new CommandException(

@@ -131,7 +131,7 @@ class V2ApiTest {
         put(201, "/v2/keys/kept?value=1&ttl=3", "", "");
         put(201, "/v2/keys/left?dir=true&ttl=3", "", "");
         put(201, "/v2/keys/left/file?value=1", "", "");
-        var unused = MaintenanceGrpc.newBlockingStub(member.anonymous())
+        var _ = MaintenanceGrpc.newBlockingStub(member.anonymous())
                 .alarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                         .setMemberID(1)

@@ -106,7 +106,7 @@ final class AuditedActions {
             addTxn(txn, outline(response) instanceof TxnResponse done ? done : null, keys);
             // Writes come first, because the line of a refused call has room for few keys.
             keys.sort(Comparator.comparing(each -> each.operation().equals("get")));
-            boolean writes = !keys.isEmpty() && !keys.get(0).operation().equals("get");
+            boolean writes = !keys.isEmpty() && !keys.getFirst().operation().equals("get");
             return new AuditRecord.Action(
                     writes ? AuditSettings.Kind.WRITE : AuditSettings.Kind.READ, call, keys, "", 0);
         }

@@ -71,7 +71,7 @@ final class Connections {
     S3Client newClient() {
         SSLSocketFactory sockets = new AbortableSockets(tls.context().getSocketFactory());
         HttpDialer dialer = new HttpDialer(
-                target -> ProxySelector.getDefault().select(target).get(0), () -> sockets);
+                target -> ProxySelector.getDefault().select(target).getFirst(), () -> sockets);
         Region region = region();
         S3ClientBuilder builder = S3Client.builder()
                 .httpClient(UrlConnectionHttpClient.create(target -> connect(target, dialer)))

@@ -106,17 +106,17 @@ final class KeyFileEncryption implements Encryption {
 
     @Override
     public String keyId() {
-        return keys.get(0).id();
+        return keys.getFirst().id();
     }
 
     @Override
     public long encryptedBytes(long plainBytes) {
-        return MAGIC.length + ID_BYTES + NAME_BYTES + keys.get(0).cipher().expectedCiphertextSize(plainBytes);
+        return MAGIC.length + ID_BYTES + NAME_BYTES + keys.getFirst().cipher().expectedCiphertextSize(plainBytes);
     }
 
     @Override
     public OutputStream encrypt(OutputStream to, String name) throws IOException {
-        Key key = keys.get(0);
+        Key key = keys.getFirst();
         to.write(NAMED_MAGIC);
         to.write(HEX.parseHex(key.id()));
         to.write(padded(name));

@@ -30,7 +30,7 @@ final class ReadSizes extends AdaptiveRecvByteBufAllocator {
     void measured(int bytes, long nanos) {
         turnNanos += nanos;
         long fitting = nanos > READ_NANOS ? bytes * READ_NANOS / nanos : 2L * Math.max(bytes, bytesMax / 2);
-        bytesMax = (int) Math.max(BYTES_MIN, Math.min(BYTES_MAX, fitting));
+        bytesMax = Math.clamp(fitting, BYTES_MIN, BYTES_MAX);
     }
 
     boolean isTurnOver() {

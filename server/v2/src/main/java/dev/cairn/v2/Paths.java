@@ -13,7 +13,7 @@ public final class Paths {
         for (String part : path.split("/", -1)) {
             if (part.equals("..")) {
                 if (!parts.isEmpty()) {
-                    parts.remove(parts.size() - 1);
+                    parts.removeLast();
                 }
             } else if (!part.isEmpty() && !part.equals(".")) {
                 parts.add(part);

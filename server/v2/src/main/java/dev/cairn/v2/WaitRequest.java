@@ -295,7 +295,7 @@ final class WaitRequest implements EventStream, V3Store.WatchListener {
             return;
         }
         reading = true;
-        long revision = events.get(0).getKv().getModRevision();
+        long revision = events.getFirst().getKv().getModRevision();
         v3.range(action(revision)).whenComplete((response, failure) -> {
             if (ended) {
                 return;

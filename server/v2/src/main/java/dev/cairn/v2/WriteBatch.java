@@ -87,7 +87,7 @@ final class WriteBatch {
         writes.removeIf(WriteRequest::isAnswered);
         if (head.isAnswered() && !writes.isEmpty()) {
             ticket.release();
-            head = writes.get(0);
+            head = writes.getFirst();
             ticket = head.newTicket(v3);
             linearizable = false;
         }
@@ -119,7 +119,7 @@ final class WriteBatch {
             return DONE;
         }
         List<Planned> round = plan(found, occupied);
-        if (round.get(0).plan().refusal() != null) {
+        if (round.getFirst().plan().refusal() != null) {
             linearizable = true;
             return DONE;
         }
@@ -191,7 +191,7 @@ final class WriteBatch {
         }
         return allOf(calls)
                 .thenCompose(ended -> resolveConflicts(
-                        round.get(0).plan(),
+                        round.getFirst().plan(),
                         calls.stream().map(CompletableFuture::join).toList()));
     }
 
@@ -208,7 +208,7 @@ final class WriteBatch {
                 .isPresent()) {
             ticket.release();
         }
-        TxnResponse response = responses.get(0).orElse(null);
+        TxnResponse response = responses.getFirst().orElse(null);
         if (response == null || response.getSucceeded()) {
             return DONE;
         }

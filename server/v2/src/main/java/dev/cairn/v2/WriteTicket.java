@@ -93,7 +93,7 @@ final class WriteTicket {
     CompletionStage<@Nullable Void> awaitTurn() {
         return advance().exceptionallyCompose(thrown -> {
             // This rethrows anything but a failure of the store.
-            V3Failure unused = V3Failure.of(thrown);
+            var _ = V3Failure.of(thrown);
             release();
             ignoredRevision = ALL_REVISIONS;
             return DONE;

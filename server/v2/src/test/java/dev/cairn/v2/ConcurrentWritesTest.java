@@ -130,7 +130,7 @@ class ConcurrentWritesTest {
                     .split(" ", 2);
             var reply = cluster.start(member, request[0], request[1]);
             long arrival = cluster.session.wallNanos();
-            var unused = reply.thenAccept(complete -> {
+            var _ = reply.thenAccept(complete -> {
                 writes.add(new Write(request[0], request[1], arrival, revision, complete));
                 cluster.after(random.nextInt(3)).execute(() -> repeat(member));
             });

@@ -45,7 +45,7 @@ class ContentionTest {
 
     private void repeat(String method, String target, int times, List<String> replies) {
         if (times > 0) {
-            var unused = v2.startElsewhere(method, target, "value=1").thenAccept(reply -> {
+            var _ = v2.startElsewhere(method, target, "value=1").thenAccept(reply -> {
                 replies.add(reply);
                 v2.pass(Duration.ofMillis(100));
                 repeat(method, target, times - 1, replies);

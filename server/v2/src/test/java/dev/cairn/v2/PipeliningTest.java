@@ -114,7 +114,7 @@ class PipeliningTest {
         void repeat(int member, String method, String target) {
             if (started++ < WRITES) {
                 double begun = cluster.rounds();
-                var unused = cluster.start(member, method, target).thenAccept(reply -> {
+                var _ = cluster.start(member, method, target).thenAccept(reply -> {
                     replies.add(reply);
                     longestWait = Math.max(longestWait, cluster.rounds() - begun);
                     repeat(member, method, target);

@@ -151,7 +151,7 @@ public final class Authorities {
         /** Returns the first valid path that begins with these certificates; null if there is none. */
         @Nullable
         List<ParsedCertificate> complete(List<ParsedCertificate> start) {
-            if (roots.contains(start.get(start.size() - 1))) {
+            if (roots.contains(start.getLast())) {
                 try {
                     checkPath(start, use);
                     return start;
@@ -173,7 +173,7 @@ public final class Authorities {
         }
 
         private boolean isLink(List<ParsedCertificate> start, ParsedCertificate issuer) {
-            ParsedCertificate last = start.get(start.size() - 1);
+            ParsedCertificate last = start.getLast();
             if (links == LINKS_MAX
                     || !last.isIssuedBy(issuer)
                     || !mayIssue(issuer)

@@ -91,7 +91,7 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
         if (serverName == null) {
             throw new CertificateException("only client certificates can be verified");
         }
-        ParsedCertificate own = authorities.checkServer(chain).get(0);
+        ParsedCertificate own = authorities.checkServer(chain).getFirst();
         revoked.get().check(chain);
         String name = serverName.get();
         String wanted = name == null ? host : name;
@@ -125,7 +125,7 @@ public final class CertificateVerifier extends X509ExtendedTrustManager {
         }
         List<ParsedCertificate> path = authorities.checkClient(chain);
         revoked.get().check(chain);
-        allowed.check(path.get(0));
+        allowed.check(path.getFirst());
         return path;
     }
 

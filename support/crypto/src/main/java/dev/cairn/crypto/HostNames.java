@@ -68,7 +68,7 @@ public final class HostNames {
     private static boolean isNameOf(String pattern, String host) {
         List<String> wanted = List.of(pattern.split("\\.", -1));
         List<String> given = List.of(host.replaceFirst("\\.$", "").split("\\.", -1));
-        int first = wanted.size() > 1 && wanted.get(0).equals("*") ? 1 : 0;
+        int first = wanted.size() > 1 && wanted.getFirst().equals("*") ? 1 : 0;
         List<String> fixed = wanted.subList(first, wanted.size());
         if (!Stream.concat(fixed.stream(), given.stream()).allMatch(LABEL.asMatchPredicate())) {
             return pattern.equals(host) && !host.isEmpty() && !host.equals(".");

@@ -175,7 +175,7 @@ public final class PemKeys {
             PemBlock chosen = blocks.stream()
                     .filter(block -> Arrays.stream(names).anyMatch(block.type()::endsWith))
                     .findFirst()
-                    .orElse(blocks.isEmpty() ? null : blocks.get(0));
+                    .orElse(blocks.isEmpty() ? null : blocks.getFirst());
             if (chosen == null) {
                 throw new UnreadableKeyException(kind.expectation, new IOException("no PEM block in ASCII"));
             }

@@ -37,7 +37,7 @@ public interface Names {
         return all.stream()
                 .filter(address -> address instanceof java.net.Inet4Address)
                 .findFirst()
-                .orElse(all.get(0));
+                .orElse(all.getFirst());
     }
 
     /** Connects to the first address of a host that accepts. Each address gets the whole limit. */

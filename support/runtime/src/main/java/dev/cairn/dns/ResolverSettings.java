@@ -54,7 +54,7 @@ record ResolverSettings(
         for (String line : text.lines().toList()) {
             List<String> words = List.of(line.replaceFirst("[#;].*", "").strip().split("\\s+", -1));
             List<String> values = words.subList(1, words.size());
-            switch (words.get(0)) {
+            switch (words.getFirst()) {
                 case "nameserver" ->
                     values.stream().limit(1).filter(Names::isAddress).forEach(servers::add);
                 case "search", "domain" -> search = values;

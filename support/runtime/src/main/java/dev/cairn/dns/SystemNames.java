@@ -125,7 +125,7 @@ public final class SystemNames implements Names {
     /** All names that a hosts file gives the address. The machine's resolver returns only the first. */
     static List<String> namesIn(Path hostsFile, InetAddress address) {
         return entries(hostsFile).stream()
-                .filter(fields -> isLiteralOf(fields.get(0), address))
+                .filter(fields -> isLiteralOf(fields.getFirst(), address))
                 .flatMap(fields -> fields.stream().skip(1))
                 .map(SystemNames::withoutDot)
                 .distinct()

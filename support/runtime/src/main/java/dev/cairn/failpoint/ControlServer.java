@@ -128,21 +128,15 @@ final class ControlServer {
             return Reply.error(400, "malformed request URI");
         }
         String name = path.substring(1);
-        switch (exchange.getRequestMethod()) {
-            case "PUT" -> {
-                return body == null ? Reply.error(400, "failed ReadAll in PUT") : put(name, new String(body, UTF_8));
-            }
-            case "GET" -> {
-                return get(name);
-            }
-            case "DELETE" -> {
-                return delete(name);
-            }
+        return switch (exchange.getRequestMethod()) {
+            case "PUT" -> body == null ? Reply.error(400, "failed ReadAll in PUT") : put(name, new String(body, UTF_8));
+            case "GET" -> get(name);
+            case "DELETE" -> delete(name);
             default -> {
                 exchange.getResponseHeaders().set("Allow", "PUT");
-                return Reply.error(405, "Method not allowed");
+                yield Reply.error(405, "Method not allowed");
             }
-        }
+        };
     }
 
     private static Reply put(String name, String text) {

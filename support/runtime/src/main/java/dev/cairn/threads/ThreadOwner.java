@@ -204,7 +204,7 @@ public final class ThreadOwner {
         try {
             // A thread may start another before it ends.
             for (List<Thread> left = others(); !left.isEmpty() && deadline - System.nanoTime() > 0; left = others()) {
-                TimeUnit.NANOSECONDS.timedJoin(left.get(0), deadline - System.nanoTime());
+                TimeUnit.NANOSECONDS.timedJoin(left.getFirst(), deadline - System.nanoTime());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

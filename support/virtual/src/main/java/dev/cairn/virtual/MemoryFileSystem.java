@@ -140,7 +140,7 @@ final class MemoryFileSystem extends FileSystem {
 
     private static String name(Path path) {
         List<String> names = ((MemoryPath) path).names();
-        return names.get(names.size() - 1);
+        return names.getLast();
     }
 
     private final class Provider extends FileSystemProvider {

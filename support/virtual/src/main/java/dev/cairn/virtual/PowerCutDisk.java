@@ -196,7 +196,7 @@ public final class PowerCutDisk extends MemoryDisk {
             } else if (synced || survival == Survival.EVERYTHING) {
                 apply(operation);
             } else if (survival == Survival.ALL_BUT_THE_END) {
-                if (operation == unsynced.get(unsynced.size() - 1) && operation instanceof Write write) {
+                if (operation == unsynced.getLast() && operation instanceof Write write) {
                     applyFirstSectors(write, (int) ((write.at + write.length - 1) / SECTOR - write.at / SECTOR));
                 } else {
                     apply(operation);

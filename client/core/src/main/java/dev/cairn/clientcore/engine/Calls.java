@@ -36,7 +36,7 @@ public record Calls(ClientContext caller) {
     public <T> CompletableFuture<T> offload(Callable<T> work) {
         CompletableFuture<T> result = new CompletableFuture<>();
         FutureTask<T> task = new FutureTask<>(work);
-        var unused = result.whenComplete((value, failure) -> task.cancel(true));
+        var _ = result.whenComplete((value, failure) -> task.cancel(true));
         Runnable completion = caller.onExecutor(() -> {
             try {
                 result.complete(Futures.getDone(task));

@@ -45,7 +45,7 @@ public final class ExpiryLeases {
     /** @param newLease asks the cluster for a lease with the given TTL in seconds, as this user */
     public AsyncOperation<Grant> grant(
             Object user, long ttlSeconds, LongFunction<AsyncOperation<GrantedLease>> newLease) {
-        long window = Long.highestOneBit(Math.max(1, Math.min(WINDOW_SECONDS_MAX, ttlSeconds / WINDOWS_PER_TTL)));
+        long window = Long.highestOneBit(Math.clamp(ttlSeconds / WINDOWS_PER_TTL, 1, WINDOW_SECONDS_MAX));
         if (ttlSeconds <= Integer.MAX_VALUE) {
             Key key = new Key(user, (ttlSeconds + window - 1) / window * window + window);
             if (groups.size() == GROUPS_MAX && !groups.containsKey(key)) {

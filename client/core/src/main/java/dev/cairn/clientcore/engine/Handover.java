@@ -66,7 +66,7 @@ public final class Handover<T> {
             attempt = started;
             attempts++;
         }
-        var unused = started.whenComplete((result, failure) -> {
+        var _ = started.whenComplete((result, failure) -> {
             boolean wanted = claim(started, failure != null);
             if (failure != null) {
                 if (wanted) {

@@ -202,7 +202,7 @@ public final class ApiMessages {
                     .sum();
             long fitting =
                     Math.min(PAGE_BYTES, bytesMax / 4) * page.keyValuesSoFar().size() / Math.max(1, bytes);
-            return rest.limit((int) Math.max(1, Math.min(PAGE_KEYS_MAX, fitting)));
+            return rest.limit(Math.clamp(fitting, 1, PAGE_KEYS_MAX));
         });
     }
 

@@ -47,7 +47,7 @@ public final class FencedPut extends AsyncOperation<Long> {
         } else {
             // Even if the key has this value already, only a new version fences off all attempts that are under way.
             modRevision =
-                    result.pages().get(0).first().map(KeyValue::modRevision).orElse(0L);
+                    result.pages().getFirst().first().map(KeyValue::modRevision).orElse(0L);
             begin();
         }
     }

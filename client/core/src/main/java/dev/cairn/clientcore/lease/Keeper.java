@@ -91,7 +91,7 @@ public final class Keeper extends BackgroundActivity implements KeptKey {
 
     @Override
     public void update(byte[] value) {
-        var unused = new TimedOperation<>(caller, updating(value)).await();
+        var _ = new TimedOperation<>(caller, updating(value)).await();
     }
 
     /** Returns an update whose result is the revision of the write. Any thread may call this. */
@@ -271,7 +271,7 @@ public final class Keeper extends BackgroundActivity implements KeptKey {
                         Compare.exists(key))
                 .then(Op.delete(key));
         try {
-            var unused = new TimedOperation<>(
+            var _ = new TimedOperation<>(
                             caller,
                             Call.repeatable(caller, KVGrpc.getTxnMethod(), ApiMessages.txn(txn)),
                             EDIT_CHECK_LIMIT)
@@ -321,7 +321,7 @@ public final class Keeper extends BackgroundActivity implements KeptKey {
             awaited = false;
             List<Update> left = updates.stream().filter(each -> !each.awaited).toList();
             if (left.size() > 1) {
-                updates.remove(left.get(0));
+                updates.remove(left.getFirst());
             }
         }
     }

@@ -132,7 +132,7 @@ public final class LockAcquisition extends AsyncOperation<Optional<HeldLock>> im
         }
         AsyncOperation<Optional<KeyValue>> entering = Call.repeatable(caller, KVGrpc.getTxnMethod(), request.build())
                 .map(response ->
-                        ApiMessages.result(entry, response).pages().get(0).first());
+                        ApiMessages.result(entry, response).pages().getFirst().first());
         run(
                 entering,
                 entered -> entered.ifPresentOrElse(

@@ -31,8 +31,9 @@ public final class ChangeSource implements ItemSource<Changes> {
     public void next(Consumer<Changes> onItem, Consumer<EtcdException> onFailure) {
         stream.next(
                 events -> {
-                    long revision =
-                            events.isEmpty() ? progress.remove() : events.get(0).revision();
+                    long revision = events.isEmpty()
+                            ? progress.remove()
+                            : events.getFirst().revision();
                     onItem.accept(new Changes(revision, events));
                 },
                 onFailure);

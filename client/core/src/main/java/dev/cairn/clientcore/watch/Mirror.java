@@ -134,7 +134,7 @@ final class Mirror {
                 event.current().ifPresentOrElse(this::put, () -> remove(event.key()));
             }
         }
-        publish(applied.get(applied.size() - 1).revision(), applied, stream);
+        publish(applied.getLast().revision(), applied, stream);
     }
 
     private void interrupted(EtcdException failure) {

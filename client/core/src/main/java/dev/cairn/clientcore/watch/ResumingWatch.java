@@ -214,7 +214,7 @@ public final class ResumingWatch extends StreamSource<WatchRequest, WatchRespons
 
     private void add(dev.cairn.proto.mvccpb.Event message) {
         Event event = ApiMessages.event(message);
-        if (!partial.isEmpty() && partial.get(0).revision() != event.revision()) {
+        if (!partial.isEmpty() && partial.getFirst().revision() != event.revision()) {
             completeRevision();
         }
         // A proxy that shares a watch between its clients may begin earlier than it was asked to.
@@ -231,7 +231,7 @@ public final class ResumingWatch extends StreamSource<WatchRequest, WatchRespons
 
     private void completeRevision() {
         if (!partial.isEmpty()) {
-            advanceTo(partial.get(0).revision());
+            advanceTo(partial.getFirst().revision());
             received.add(Collections.unmodifiableList(partial));
             partial = new ArrayList<>();
             partialBytes = 0;

@@ -27,7 +27,7 @@ public record MapSize(long leastBytes, long mostBytes) {
      * @param quotaBytes 0 or less for no quota
      */
     public static MapSize forQuota(long quotaBytes) {
-        long bytes = Math.min(Math.max(quotaBytes, LEAST_BYTES / 2), RESERVED_BYTES / 2) * 2;
+        long bytes = Math.clamp(quotaBytes, LEAST_BYTES / 2, RESERVED_BYTES / 2) * 2;
         return new MapSize(bytes, RESERVED_BYTES);
     }
 }

@@ -75,7 +75,7 @@ final class ReaderTable {
             warn(lockFile, calls == null ? "cannot load mmap" : "not found in /proc/self/maps");
             return false;
         }
-        MappedPages.Range map = maps.get(0);
+        MappedPages.Range map = maps.getFirst();
         Pointer table = Pointer.wrap(jnr.ffi.Runtime.getSystemRuntime(), map.start());
         byte[] content = new byte[Math.toIntExact(map.bytes())];
         table.get(0, content, 0, content.length);

@@ -92,7 +92,7 @@ public final class AuditVerifier {
         Map.Entry<Long, Path> newest = own.lastEntry();
         boolean linesDue = newest != null
                 && !rotated.isEmpty()
-                && newest.getKey() == rotated.get(rotated.size() - 1).first();
+                && newest.getKey() == rotated.getLast().first();
         if (end == null || (linesDue && end.equals(beforeCurrent))) {
             verifier.faults.add(file + ": the file has no lines: they were removed, or no call was recorded yet");
         }

@@ -119,7 +119,7 @@ final class BoundRules {
                 .findFirst()
                 .map(period -> FindingKind.STEADY_GROWTH
                         .finding(
-                                period.equals(PERIODS.get(PERIODS.size() - 1))
+                                period.equals(PERIODS.getLast())
                                                 && steadyGrowth(resource, period) < 5 * COUNT_GROWTH_MIN
                                         ? Severity.NOTICE
                                         : Severity.WARNING,

@@ -154,7 +154,7 @@ public final class Views {
                         .noneMatch(finding -> isAbout(finding, FindingKind.REFUSED_CERTIFICATE, List.of(to)))) {
             findings.add(MemberRules.refusedCertificate(name(best, to), name(best, from))
                     .addMembers(to)
-                    .addAllEvidence(cuts.get(0).getEvidenceList())
+                    .addAllEvidence(cuts.getFirst().getEvidenceList())
                     .build());
         }
     }

@@ -85,12 +85,14 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
     /** The full backups from which this target may be restored, oldest first. */
     public List<Full> startsFor(Target target) {
         List<Full> starts = new ArrayList<>(fulls);
-        if (target instanceof Target.AtRevision at) {
-            starts.removeIf(full -> full.revision() > at.revision());
-        } else if (target instanceof Target.AtTime at) {
-            // Do not fall back to another line, which may lack revisions that were written before the target time.
-            Optional<OptionalLong> line = startFor(at.time()).map(Full::line);
-            starts.removeIf(full -> full.time().isAfter(at.time()) || !line.equals(Optional.of(full.line())));
+        switch (target) {
+            case Target.AtRevision(long revision) -> starts.removeIf(full -> full.revision() > revision);
+            case Target.AtTime(Instant time) -> {
+                // Do not fall back to another line, which may lack revisions that were written before the target time.
+                Optional<OptionalLong> line = startFor(time).map(Full::line);
+                starts.removeIf(full -> full.time().isAfter(time) || !line.equals(Optional.of(full.line())));
+            }
+            case Target.Latest _ -> {}
         }
         return starts;
     }
@@ -221,7 +223,7 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
 
     /** The full backup with the newest content. */
     public Optional<Full> newestFull() {
-        return fulls.isEmpty() ? Optional.empty() : Optional.of(fulls.get(fulls.size() - 1));
+        return fulls.isEmpty() ? Optional.empty() : Optional.of(fulls.getLast());
     }
 
     public boolean isEmpty() {
@@ -231,15 +233,15 @@ public record Catalog(List<Full> fulls, List<Segment> segments) {
     /** The lowest revision that a name shows; {@link Long#MAX_VALUE} if there is none. */
     public long lowestRevision() {
         return Math.min(
-                fulls.isEmpty() ? Long.MAX_VALUE : fulls.get(0).revision(),
-                segments.isEmpty() ? Long.MAX_VALUE : segments.get(0).after());
+                fulls.isEmpty() ? Long.MAX_VALUE : fulls.getFirst().revision(),
+                segments.isEmpty() ? Long.MAX_VALUE : segments.getFirst().after());
     }
 
     /** The highest revision that a name shows; 0 if there is none. */
     public long highestRevision() {
         return Math.max(
-                fulls.isEmpty() ? 0 : fulls.get(fulls.size() - 1).revision(),
-                segments.isEmpty() ? 0 : segments.get(segments.size() - 1).after());
+                fulls.isEmpty() ? 0 : fulls.getLast().revision(),
+                segments.isEmpty() ? 0 : segments.getLast().after());
     }
 
     /** Whether the catalog has a full backup of the segment's line. A segment cannot be restored without one. */

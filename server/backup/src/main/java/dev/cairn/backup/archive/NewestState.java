@@ -30,7 +30,7 @@ public record NewestState(
      * say where it ends. The catalog must have a full backup.
      */
     public static NewestState find(Catalog catalog, PointInTime.Fetcher fetcher) throws IOException {
-        Full newest = catalog.fulls().get(catalog.fulls().size() - 1);
+        Full newest = catalog.fulls().getLast();
         // A segment that names a timeline can have a newer state only if it continues the newest full backup.
         Set<Segment> continuing = Set.copyOf(catalog.continuing(newest));
         List<Segment> usable = catalog.segments().stream()
@@ -66,7 +66,7 @@ public record NewestState(
             }
             // Only damage in the newest segment counts, by time or by revision. Otherwise, a damaged segment that a
             // former writer left long ago would block every restore of the newest state.
-            if (damage != null && (segment.created() == createdLast || segment.equals(usable.get(usable.size() - 1)))) {
+            if (damage != null && (segment.created() == createdLast || segment.equals(usable.getLast()))) {
                 flaw = damage;
             }
         }

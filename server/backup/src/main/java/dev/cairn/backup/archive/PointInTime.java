@@ -306,7 +306,7 @@ public final class PointInTime {
                 }
             }
         }
-        Full first = catalog.fulls().get(0);
+        Full first = catalog.fulls().getFirst();
         throw reason != null
                 ? reason
                 : new ArchiveException("the oldest full backup in " + place + " is from " + first.time()
@@ -464,13 +464,12 @@ public final class PointInTime {
         }
 
         private boolean isThere(Target target) {
-            if (target instanceof Target.AtRevision at) {
-                return reached >= at.revision();
-            }
-            if (target instanceof Target.AtTime at) {
-                return seenUntil != null && !seenUntil.isBefore(at.time());
-            }
-            return reached >= newest.revision() && index() >= newest.index() && newest.flaw() == null;
+            return switch (target) {
+                case Target.AtRevision(long revision) -> reached >= revision;
+                case Target.AtTime(Instant time) -> seenUntil != null && !seenUntil.isBefore(time);
+                case Target.Latest _ ->
+                    reached >= newest.revision() && index() >= newest.index() && newest.flaw() == null;
+            };
         }
 
         /** The log index of the newest settings that the search has found so far. */

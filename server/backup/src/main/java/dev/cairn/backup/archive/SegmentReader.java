@@ -146,7 +146,7 @@ public final class SegmentReader implements AutoCloseable {
         Revision before = last == null ? new Revision(complete, Integer.MAX_VALUE) : last;
         Group found = ArchiveFormat.group(group, body, before);
         if (!found.rows().isEmpty()) {
-            last = found.rows().get(found.rows().size() - 1).revision();
+            last = found.rows().getLast().revision();
         }
         // Only one revision may have rows after the complete ones: the revision that continues in the next group.
         if (last != null && last.main() > found.complete() && !onlyOneBehind(found)) {

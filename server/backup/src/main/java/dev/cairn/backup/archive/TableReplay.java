@@ -85,7 +85,7 @@ final class TableReplay {
         if (recorded == null || recorded.afterIndex() > index) {
             boolean hasNewRows = !group.rows().isEmpty()
                     && revision < targetRevision
-                    && group.rows().get(group.rows().size() - 1).revision().main() > revision;
+                    && group.rows().getLast().revision().main() > revision;
             if (reached <= revision && !hasNewRows && due.isEmpty()) {
                 // The tables still have a state of this revision, and another writer may have what is missing.
                 if (group.complete() == targetRevision) {

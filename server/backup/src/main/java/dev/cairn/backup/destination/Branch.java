@@ -39,7 +39,7 @@ public record Branch(long id, Catalog files, Map<Long, Position> ends, String di
     /** The newest revision that all these branches have in common; 0 if they have no common ancestor. */
     static long forkRevision(List<Branch> branches) {
         long newest = 0;
-        for (long timeline : branches.get(0).ends.keySet()) {
+        for (long timeline : branches.getFirst().ends.keySet()) {
             long shared = branches.stream()
                     .mapToLong(branch ->
                             branch.ends.getOrDefault(timeline, Position.ZERO).revision())

@@ -91,7 +91,7 @@ public final class BranchChoice {
             throw new ArchiveException(
                     source.place() + " has no branch " + BackupDirectory.hex(id) + "; it has:" + list(branches));
         }
-        return containing.get(0);
+        return containing.getFirst();
     }
 
     /** Whether a file or a marker names this timeline. */
@@ -196,7 +196,7 @@ public final class BranchChoice {
             return findBeforeFork(live, target, withoutHash);
         }
         try {
-            return refuseIfMixed(find(live.get(0), live.get(0).files(), target, withoutHash));
+            return refuseIfMixed(find(live.getFirst(), live.getFirst().files(), target, withoutHash));
         } catch (ArchiveException e) {
             if (live.size() == branches.size() || target instanceof Target.Latest) {
                 throw e;
@@ -214,7 +214,7 @@ public final class BranchChoice {
         if (fork > 0
                 && (target instanceof Target.AtRevision at ? at.revision() < fork : target instanceof Target.AtTime)) {
             try {
-                Found found = find(live.get(0), live.get(0).files(), target, withoutHash);
+                Found found = find(live.getFirst(), live.getFirst().files(), target, withoutHash);
                 if (found.point().revision() < fork) {
                     return refuseIfMixed(found);
                 }
@@ -299,7 +299,7 @@ public final class BranchChoice {
         if (files.fulls().isEmpty()) {
             return "no full backup";
         }
-        Full first = files.fulls().get(0);
+        Full first = files.fulls().getFirst();
         String start = "from revision " + first.revision() + " at " + first.time();
         try {
             Catalog usable = downloads.usable(files, true, placeOf(branch));

@@ -147,7 +147,7 @@ final class Branches {
                 .sorted(Comparator.comparing((Inventory directory) -> !directory.mentions(Set.of(timeline)))
                         .thenComparing(directory -> directory.files().highestRevision(), Comparator.reverseOrder()))
                 .toList();
-        String last = used.isEmpty() ? "" : used.get(0).directory().name();
+        String last = used.isEmpty() ? "" : used.getFirst().directory().name();
         boolean abandoned = markers.contains(new Marker.Abandoned(timeline));
         return legacy.withAncestors(new Branch(timeline, files.upTo(ends), ends, last, abandoned), used);
     }

@@ -211,7 +211,7 @@ public final class Destination {
         List<Marker.Edge> stored =
                 edges.stream().filter(inventory.markers()::contains).toList();
         if (!stored.isEmpty()) {
-            mark(stored.get(stored.size() - 1));
+            mark(stored.getLast());
         }
     }
 

@@ -108,7 +108,7 @@ final class LegacyBranches {
         if (later.fulls().isEmpty()) {
             return true;
         }
-        Full first = later.fulls().get(0);
+        Full first = later.fulls().getFirst();
         Instant latest = first.time().plus(SKEW);
         return unit.highestRevision() <= first.revision()
                 && !unit.newest().isAfter(latest)

@@ -51,10 +51,12 @@ final class LegacyChecks {
         }
         StringBuilder text = new StringBuilder(
                 placeOf.apply(branch.directory()) + " has backups of a cluster and of its copy; specify one of them:");
-        for (long line : List.of(conflicts.get(0).timeline(), conflicts.get(0).other())) {
+        for (long line :
+                List.of(conflicts.getFirst().timeline(), conflicts.getFirst().other())) {
             Catalog own = branch.line(line);
             text.append("\n  --branch=" + BackupDirectory.hex(line) + "  from "
-                    + own.fulls().get(0).time() + " to about " + own.newest() + ", revisions " + own.lowestRevision()
+                    + own.fulls().getFirst().time() + " to about " + own.newest() + ", revisions "
+                    + own.lowestRevision()
                     + " to at least " + own.highestRevision());
         }
         throw new ArchiveException(text.toString());

@@ -33,7 +33,7 @@ final class RestoreWindow {
             return usable;
         }
         // An older backup with a later time stays, because it may show that the store went back.
-        Full oldest = starts.get(0);
+        Full oldest = starts.getFirst();
         List<Full> fulls = usable.fulls().stream()
                 .filter(full -> full.position().exceeds(oldest.position())
                         || !full.time().isBefore(oldest.time()))
@@ -68,16 +68,16 @@ final class RestoreWindow {
     }
 
     private static Predicate<Segment> beyond(Target target, Catalog files) {
-        if (target instanceof Target.AtRevision at) {
-            return segment -> segment.after() > at.revision();
-        }
-        if (target instanceof Target.AtTime at) {
-            // The time of a segment alone does not decide, because one that fills a gap is created late.
-            long next = revisionAfter(at.time(), files.fulls());
-            return segment -> segment.after() >= next
-                    && Instant.ofEpochMilli(segment.created()).isAfter(at.time());
-        }
-        return segment -> false;
+        return switch (target) {
+            case Target.AtRevision(long revision) -> segment -> segment.after() > revision;
+            case Target.AtTime(Instant time) -> {
+                // The time of a segment alone does not decide, because one that fills a gap is created late.
+                long next = revisionAfter(time, files.fulls());
+                yield segment -> segment.after() >= next
+                        && Instant.ofEpochMilli(segment.created()).isAfter(time);
+            }
+            case Target.Latest _ -> _ -> false;
+        };
     }
 
     /** The revision of the full backup that follows all those up to this time; {@link Long#MAX_VALUE} for none. */

@@ -104,7 +104,7 @@ public record Retention(long count, Duration interval, Instant now) {
         // A segment that precedes all full backups of a directory may be waiting for its upload. So it is deleted only
         // together with a full backup, or when it has expired.
         Stream<Segment> useless = ancestors.segments().stream()
-                .filter(segment -> segment.after() <= kept.get(0).revision() || segment.isLegacy())
+                .filter(segment -> segment.after() <= kept.getFirst().revision() || segment.isLegacy())
                 .filter(segment -> deleted > 0 || isExpired(Instant.ofEpochMilli(segment.created())));
         return Stream.concat(fulls.stream().map(Full::file), useless.map(Segment::file))
                 .filter(file -> !needed.contains(file) && !bounds.contains(file))

@@ -40,7 +40,7 @@ public record SegmentDiff(
             Destination local, Destination bucket, OptionalLong author, @Nullable Full caughtUpFrom)
             throws IOException {
         Catalog usable = bucket.usableFiles();
-        Full oldest = usable.fulls().get(0);
+        Full oldest = usable.fulls().getFirst();
         FoldedFiles folded = bucket.inventory.folded();
         Map<String, Path> objects = new HashMap<>();
         usable.segments().forEach(segment -> objects.put(segment.stem(), segment.file()));

@@ -54,7 +54,7 @@ final class BucketGaps {
             return Optional.empty();
         }
         // The archive may have been switched on after the first full backups, which is no loss.
-        long begun = named.segments().get(0).after();
+        long begun = named.segments().getFirst().after();
         Full first = named.fulls().stream()
                 .reduce((older, newer) -> newer.revision() <= begun ? newer : older)
                 .orElseThrow();
@@ -78,7 +78,7 @@ final class BucketGaps {
         List<Gap> recent = gaps.stream()
                 .filter(gap -> gap.time().isAfter(lastCheck.minus(RECENT)))
                 .toList();
-        if (gaps.isEmpty() || gaps.get(gaps.size() - 1).last() < known.stream().reduce(0L, Math::max)) {
+        if (gaps.isEmpty() || gaps.getLast().last() < known.stream().reduce(0L, Math::max)) {
             // The newest gap has been closed by a former writer, or has expired.
             notice.clear();
         }

@@ -222,7 +222,7 @@ public final class FullUploads {
             }
         }
         List<Full> needed = stored.neededAmong(candidates, retention);
-        return needed.isEmpty() ? null : needed.get(needed.size() - 1);
+        return needed.isEmpty() ? null : needed.getLast();
     }
 
     /** The full backups in the bucket that are less than an interval older than this one, and could take its place. */

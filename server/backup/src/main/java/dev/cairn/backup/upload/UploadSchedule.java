@@ -36,7 +36,7 @@ final class UploadSchedule {
 
     void failed(String reason, long nowNanos) {
         failure = reason;
-        long pause = Math.min(RETRY_NANOS_MAX, Math.max(RETRY_NANOS_MIN, 2 * pauseNanos));
+        long pause = Math.clamp(2 * pauseNanos, RETRY_NANOS_MIN, RETRY_NANOS_MAX);
         pauseNanos = pause;
         nextNanos = nowNanos + pause;
     }

@@ -92,7 +92,7 @@ public final class UploadedState {
         // rounded up.
         long at = ageMillis < -1000
                 ? startedNanos
-                : nanos.nanos() - TimeUnit.MILLISECONDS.toNanos(Math.max(0, Math.min(ageMillis, AGE_MILLIS_MAX)));
+                : nanos.nanos() - TimeUnit.MILLISECONDS.toNanos(Math.clamp(ageMillis, 0, AGE_MILLIS_MAX));
         if (!known || at - currentAtNanos > 0) {
             currentAtNanos = at;
         }

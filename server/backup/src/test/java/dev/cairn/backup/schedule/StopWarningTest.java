@@ -124,7 +124,7 @@ class StopWarningTest {
                 }
             }
         };
-        Logger logger = (Logger) LoggerFactory.getLogger(ScheduledBackups.class.getPackageName());
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.cairn.backup");
         appender.start();
         logger.addAppender(appender);
         try {

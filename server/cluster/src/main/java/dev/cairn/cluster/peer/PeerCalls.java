@@ -36,7 +36,7 @@ public interface PeerCalls {
             @Override
             public void schedule(Duration delay, Runnable task) {
                 try {
-                    var unused = timer.schedule(() -> execute(task), delay.toNanos(), TimeUnit.NANOSECONDS);
+                    var _ = timer.schedule(() -> execute(task), delay.toNanos(), TimeUnit.NANOSECONDS);
                 } catch (RejectedExecutionException e) {
                     // The event loops have ended, and with them the connection of the client.
                 }

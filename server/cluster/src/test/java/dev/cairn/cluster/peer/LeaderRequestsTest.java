@@ -126,7 +126,7 @@ class LeaderRequestsTest {
         assertThat(Collections.max(inFlight)).isEqualTo(224);
 
         for (int i = 0; i < 100; i++) {
-            var unused = forward(burst);
+            var _ = forward(burst);
         }
         assertThat(posts)
                 .as("after a pause, in which connections may have closed")

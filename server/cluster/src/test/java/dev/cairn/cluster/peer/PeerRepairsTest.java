@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member that joins meets a peer of an earlier build, which knows no challenge and wants root's password. */
+/** A member that joins meets a peer that gives no challenge, and so gets nothing that depends on root's password. */
 @Timeout(60)
 class PeerRepairsTest {
     private static final MemberIdentity NOBODY = new MemberIdentity(0, 0);
@@ -44,16 +44,16 @@ class PeerRepairsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"WAIT, NOT_ENTITLED, UNKNOWN", "WAIT, FORBIDDEN, WAIT", "READY, NO_PEER, READY"})
-    void shouldSendNoPassword(Kind answered, Obstacle obstacle, Kind heard, @TempDir Path directory) throws Exception {
+    @CsvSource({"WAIT, NOT_ENTITLED", "READY, NO_PEER"})
+    void shouldSendNoPassword(Kind answered, Obstacle obstacle, @TempDir Path directory) throws Exception {
         Set<String> headers = ConcurrentHashMap.newKeySet();
-        Router earlier = Router.plain();
-        earlier.any("/cairn/check-replace", request -> {
+        Router peer = Router.plain();
+        peer.any("/cairn/check-replace", request -> {
             headers.addAll(request.headers().keySet());
             var response = new ReplaceResponse(answered, obstacle.with(), NOBODY, List.of(), "", false);
             return completedFuture(HttpResponse.of(200, "application/json", RepairFormat.encode(response)));
         });
-        var address = (InetSocketAddress) port.bind(EtcdUrl.parse("http://127.0.0.1:0"), earlier, 1 << 20);
+        var address = (InetSocketAddress) port.bind(EtcdUrl.parse("http://127.0.0.1:0"), peer, 1 << 20);
         port.serve();
         var request = new ReplaceRequest(
                 NOBODY, "m", List.of("http://127.0.0.1:1"), false, true, false, ReplaceRequest.Mode.CHECK, "");
@@ -62,7 +62,7 @@ class PeerRepairsTest {
         try (PeerClient client = PeerClients.plain(loops)) {
             new PeerRepairs(client, Files.writeString(directory.resolve("password"), "secret"), Runnable::run)
                     .ask("http://127.0.0.1:" + address.getPort(), request, response::complete);
-            assertThat(response.get().kind()).isEqualTo(heard);
+            assertThat(response.get().kind()).isEqualTo(answered);
         }
         assertThat(headers).contains("host").noneMatch(name -> name.contains("root"));
     }

@@ -45,7 +45,7 @@ final class Waiting {
     Future<?> sayIfSlow(String reason) {
         CompletableFuture<String> due =
                 new CompletableFuture<String>().completeOnTimeout(reason, SLOW_SECONDS, TimeUnit.SECONDS);
-        CompletableFuture<?> unused = due.thenAccept(this::say);
+        CompletableFuture<?> _ = due.thenAccept(this::say);
         return due;
     }
 

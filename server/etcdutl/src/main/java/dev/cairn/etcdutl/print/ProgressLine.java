@@ -43,7 +43,7 @@ public final class ProgressLine implements WorkProgress, DatabaseExport.Progress
     }
 
     static String line(String step, long done, long all) {
-        double part = all <= 0 ? 1 : Math.min(1, Math.max(0, done / (double) all));
+        double part = all <= 0 ? 1 : Math.clamp(done / (double) all, 0.0, 1.0);
         int full = (int) (part * WIDTH);
         return String.format(
                 "%-12s [%s%s] %3d %%", step, "#".repeat(full), ".".repeat(WIDTH - full), (int) (part * 100));

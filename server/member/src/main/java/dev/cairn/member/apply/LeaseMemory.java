@@ -56,7 +56,8 @@ public final class LeaseMemory {
         } else if (request.hasTxn()) {
             collect(request.getTxn(), leased);
         }
-        boolean isFirstKey = leased.size() == 1 && !lessor.hasKeys(leased.get(0).getLease());
+        boolean isFirstKey =
+                leased.size() == 1 && !lessor.hasKeys(leased.getFirst().getLease());
         long limit = isFirstKey ? bytesMax : furtherKeysBytesMax;
         return leased.stream()
                 .allMatch(put -> Math.max(bytes(), lessor.heapBytes() + lessor.revocationBytes(put.getLease())) < limit

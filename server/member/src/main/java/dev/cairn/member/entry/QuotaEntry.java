@@ -59,7 +59,7 @@ public final class QuotaEntry {
     private static @Nullable PrefixQuota in(InternalRaftRequest request, int number) {
         List<ByteString> found = request.getUnknownFields().getField(number).getLengthDelimitedList();
         try {
-            return found.isEmpty() ? null : PrefixQuota.parseFrom(found.get(0));
+            return found.isEmpty() ? null : PrefixQuota.parseFrom(found.getFirst());
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalStateException("invalid quota in the log", e);
         }

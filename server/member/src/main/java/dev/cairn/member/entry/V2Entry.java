@@ -61,7 +61,7 @@ public record V2Entry(String method, String path, String value) {
 
     private static String text(UnknownFieldSet fields, int number) {
         List<ByteString> found = fields.getField(number).getLengthDelimitedList();
-        return found.isEmpty() ? "" : found.get(0).toStringUtf8();
+        return found.isEmpty() ? "" : found.getFirst().toStringUtf8();
     }
 
     /** Whether a client of the v2 API has changed a key. */

@@ -113,7 +113,7 @@ final class Lineage {
     }
 
     private TermSpan.Builder newest() {
-        return spans.get(spans.size() - 1);
+        return spans.getLast();
     }
 
     TermSpans encode() {

@@ -94,7 +94,7 @@ public final class SupersededClusters {
         List<History> all = new ArrayList<>(histories);
         all.add(0, new History(clusterId, ids == null ? 0 : ids.bootstrapId(), directories, urls));
         while (all.size() > 1 && new SupersededClusters(all).text.length() > CHARS_MAX) {
-            all.remove(all.size() - 1);
+            all.removeLast();
         }
         return new SupersededClusters(List.copyOf(all));
     }
@@ -125,12 +125,12 @@ public final class SupersededClusters {
 
     /** Whether this member began the present cluster with {@code --force-new-cluster}, which keeps both of its IDs. */
     boolean wereForcedBy(MemberIdentity member) {
-        return newestHas(member.memberId()) && histories.get(0).cluster() == member.clusterId();
+        return newestHas(member.memberId()) && histories.getFirst().cluster() == member.clusterId();
     }
 
     /** Whether the history that has ended last had a member with this ID. */
     boolean newestHas(long member) {
-        return !isEmpty() && histories.get(0).directories().containsKey(member);
+        return !isEmpty() && histories.getFirst().directories().containsKey(member);
     }
 
     public boolean isEmpty() {

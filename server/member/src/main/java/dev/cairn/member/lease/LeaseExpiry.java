@@ -170,7 +170,7 @@ public final class LeaseExpiry implements ExpirySink {
                 return false;
             }
             entered = 0;
-            pauseEndNanos = nowNanos + Math.min(PAUSE_MAX_NANOS, Math.max(PAUSE_MIN_NANOS, nowNanos - begunNanos));
+            pauseEndNanos = nowNanos + Math.clamp(nowNanos - begunNanos, PAUSE_MIN_NANOS, PAUSE_MAX_NANOS);
             return true;
         }
 

@@ -218,7 +218,7 @@ public final class LogLoop implements Duty {
             return;
         }
         List<Entry> more = message.entries();
-        if (!more.isEmpty() && !entries.isEmpty() && more.get(0).index() != lastGathered() + 1) {
+        if (!more.isEmpty() && !entries.isEmpty() && more.getFirst().index() != lastGathered() + 1) {
             // A new leader replaces earlier entries. They must not be written in one batch with their replacements.
             write();
         }
@@ -269,7 +269,7 @@ public final class LogLoop implements Duty {
     }
 
     private long lastGathered() {
-        return entries.get(entries.size() - 1).index();
+        return entries.getLast().index();
     }
 
     private static long sizeBytes(Work work) {

@@ -138,7 +138,7 @@ public final class LoggedEntries implements DroppedEntries {
         Follower follower = follower(member);
         List<Entry> ready = follower.ready;
         follower.ready = List.of();
-        if (!ready.isEmpty() && ready.get(0).index() == index) {
+        if (!ready.isEmpty() && ready.getFirst().index() == index) {
             return ready;
         }
         if (!follower.reading) {

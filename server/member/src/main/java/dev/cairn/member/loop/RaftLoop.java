@@ -204,32 +204,34 @@ public final class RaftLoop implements Duty {
         RaftInbox.Report answer;
         while ((answer = parts.inbox().nextAnswer()) != null) {
             work++;
-            if (answer instanceof RaftInbox.Durable durable) {
-                onDurable(durable.append());
-            } else if (answer instanceof RaftInbox.Installed) {
-                respondToInstalled();
-            } else if (answer instanceof RaftInbox.Applied applied) {
-                if (lastIndex(applied.batch()) > restoredTo) {
-                    for (ConfChange change : applied.confChanges()) {
-                        confState = raft.applyConfChange(change.asV2());
-                        committedAtChange = raft.status().hardState().commit();
-                        publishConfiguration();
-                        noteRemovalOfLeader(change);
-                    }
-                }
-                respond(applied.batch());
-                if (!applied.confChanges().isEmpty()) {
-                    campaignIfSolo();
-                    applied.confChanges().forEach(parts.control()::settle);
-                }
-                if (!parts.status().isSoloLeader()) {
-                    publishSolo();
-                }
-                parts.revocations().applied(lastIndex(applied.batch()));
-                retention.onApplied(lastIndex(applied.batch()), confState);
+            switch (answer) {
+                case RaftInbox.Durable(Message append) -> onDurable(append);
+                case RaftInbox.Installed _ -> respondToInstalled();
+                case RaftInbox.Applied applied -> onApplied(applied);
             }
         }
         return work;
+    }
+
+    private void onApplied(RaftInbox.Applied applied) {
+        if (lastIndex(applied.batch()) > restoredTo) {
+            for (ConfChange change : applied.confChanges()) {
+                confState = raft.applyConfChange(change.asV2());
+                committedAtChange = raft.status().hardState().commit();
+                publishConfiguration();
+                noteRemovalOfLeader(change);
+            }
+        }
+        respond(applied.batch());
+        if (!applied.confChanges().isEmpty()) {
+            campaignIfSolo();
+            applied.confChanges().forEach(parts.control()::settle);
+        }
+        if (!parts.status().isSoloLeader()) {
+            publishSolo();
+        }
+        parts.revocations().applied(lastIndex(applied.batch()));
+        retention.onApplied(lastIndex(applied.batch()), confState);
     }
 
     private void noteRemovalOfLeader(ConfChange change) {
@@ -489,7 +491,7 @@ public final class RaftLoop implements Duty {
         if (last == null || append.commit() == 0 || append.responses().size() != 1) {
             return false;
         }
-        Message response = append.responses().get(0);
+        Message response = append.responses().getFirst();
         return isAcknowledgement(response)
                 && response.to() == last.to()
                 && response.term() == last.term()
@@ -501,7 +503,7 @@ public final class RaftLoop implements Duty {
     }
 
     private static long lastIndex(Message batch) {
-        return batch.entries().get(batch.entries().size() - 1).index();
+        return batch.entries().getLast().index();
     }
 
     private void respond(Message work) {

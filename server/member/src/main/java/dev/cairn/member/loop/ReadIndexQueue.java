@@ -263,7 +263,7 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
             stop();
             return;
         }
-        if (!inRound.isEmpty() && inRound.get(0).deadlineNanos() - nowNanos <= 0) {
+        if (!inRound.isEmpty() && inRound.getFirst().deadlineNanos() - nowNanos <= 0) {
             LOG.atWarn()
                     .setMessage("timed out waiting for read index response (local node might have slow network)")
                     .addKeyValue("timeout", timeoutNanos / NANOS_PER_MILLI + "ms")
@@ -279,7 +279,7 @@ public final class ReadIndexQueue implements ReadGate, QueueView {
     public void failOverdue(long nowNanos) {
         failAbandoned();
         for (Granted waiting : granted) {
-            if (waiting.batch().get(0).deadlineNanos() - nowNanos <= 0 && granted.remove(waiting)) {
+            if (waiting.batch().getFirst().deadlineNanos() - nowNanos <= 0 && granted.remove(waiting)) {
                 fail(waiting.batch(), EtcdError.TIMEOUT);
             }
         }

@@ -61,7 +61,7 @@ public record IntendedMembers(List<String> peerUrls) {
     /** The list that this entry declares; null for any other entry. */
     public static @Nullable IntendedMembers in(InternalRaftRequest request) {
         List<ByteString> found = request.getUnknownFields().getField(FIELD).getLengthDelimitedList();
-        return found.isEmpty() ? null : decode(found.get(0));
+        return found.isEmpty() ? null : decode(found.getFirst());
     }
 
     /** @param ids the IDs of the members and of the removed members, each in ascending order */

@@ -138,8 +138,8 @@ public final class Reconfiguration {
      */
     private void makeDurable(Cluster.View members, Completion<Cluster.View> completion) {
         List<Member> voters = members.voters();
-        if (voters.size() == 1 && voters.get(0).id() == cluster.localId()) {
-            Member self = new Member(cluster.localId(), voters.get(0).peerUrls(), false, "", List.of());
+        if (voters.size() == 1 && voters.getFirst().id() == cluster.localId()) {
+            Member self = new Member(cluster.localId(), voters.getFirst().peerUrls(), false, "", List.of());
             raft.change(ConfChangeType.UPDATE_NODE, self.id(), MemberFormat.encode(self), completion);
         } else {
             completion.complete(members);

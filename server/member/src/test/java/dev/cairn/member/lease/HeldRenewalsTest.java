@@ -110,7 +110,7 @@ class HeldRenewalsTest {
 
     @Test
     void shouldEndALeaseHalfAMinuteLateAtWorst() throws Exception {
-        var unused = atFollower.hold();
+        var _ = atFollower.hold();
         run(32);
         assertThat(expired).isFalse();
         run(2);

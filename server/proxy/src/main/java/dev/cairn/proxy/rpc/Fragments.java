@@ -58,7 +58,7 @@ final class Fragments {
             }
         }
         Revisions complete = new Revisions(List.of(), true);
-        if (end > 0 || !held.isEmpty() && revision(held.get(0)) != revision(events.get(0))) {
+        if (end > 0 || !held.isEmpty() && revision(held.getFirst()) != revision(events.getFirst())) {
             List<Event> whole = held;
             whole.addAll(events.subList(0, end));
             complete = new Revisions(whole, withPrevious);

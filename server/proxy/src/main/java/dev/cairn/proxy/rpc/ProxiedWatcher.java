@@ -153,12 +153,12 @@ final class ProxiedWatcher {
             }
             header = at;
         }
-        next = Math.max(next, events.get(events.size() - 1).getKv().getModRevision() + 1);
+        next = Math.max(next, events.getLast().getKv().getModRevision() + 1);
         return true;
     }
 
     private List<Event> select(List<Event> events) {
-        if (!withoutPuts && !withoutDeletes && events.get(0).getKv().getModRevision() >= next) {
+        if (!withoutPuts && !withoutDeletes && events.getFirst().getKv().getModRevision() >= next) {
             return events;
         }
         List<Event> wanted = new ArrayList<>(events.size());

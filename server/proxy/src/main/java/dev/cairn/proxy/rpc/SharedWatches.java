@@ -311,7 +311,7 @@ final class SharedWatches {
             Fragments.Outcome outcome = fragments.add(response);
             if (outcome instanceof Fragments.Revisions complete) {
                 if (!complete.withPrevious()) {
-                    long stripped = complete.events().get(0).getKv().getModRevision();
+                    long stripped = complete.events().getFirst().getKv().getModRevision();
                     endTooLarge(
                             response.getHeader(),
                             watcher -> watcher.request().getPrevKv() && watcher.next() <= stripped);
@@ -348,7 +348,7 @@ final class SharedWatches {
             List<Event> bare = events.stream()
                     .map(event -> event.toBuilder().clearPrevKv().build())
                     .toList();
-            next = Math.max(next, events.get(events.size() - 1).getKv().getModRevision() + 1);
+            next = Math.max(next, events.getLast().getKv().getModRevision() + 1);
             metrics.eventsCoalescingTotal.add(Math.max(0, receivers.size() - 1));
             List<ProxiedWatcher> lagging = new ArrayList<>();
             for (ProxiedWatcher watcher : receivers) {

@@ -75,7 +75,7 @@ public final class Upstream implements AutoCloseable {
         }
 
         public boolean secured() {
-            String first = endpoints.isEmpty() ? "" : endpoints.get(0);
+            String first = endpoints.isEmpty() ? "" : endpoints.getFirst();
             if (first.startsWith("https://") || first.startsWith("unixs:")) {
                 return true;
             }

@@ -510,7 +510,7 @@ class GrpcProxyTest {
         RangeRequest list =
                 RangeRequest.newBuilder().setKey(KEY).setLimit(valueBytes).build();
         // The proxy knows the small window once it has answered a call.
-        var unused = KVGrpc.newBlockingStub(stalled)
+        var _ = KVGrpc.newBlockingStub(stalled)
                 .range(list.toBuilder().setLimit(0).build());
 
         long unread = memory.account(MemoryUse.RESPONSES).limit() / 4 / (namespaceBytes + valueBytes) + 2;

@@ -92,7 +92,7 @@ public final class EtcdExport {
             }
             // Reads the whole log, as etcd will.
             List<SnapshotMetadata> recorded = WalReader.validSnapshots(directory.wal());
-            SnapshotMetadata start = recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.get(recorded.size() - 1);
+            SnapshotMetadata start = recorded.isEmpty() ? SnapshotMetadata.EMPTY : recorded.getLast();
             AppliedState applied;
             long revision;
             String version;

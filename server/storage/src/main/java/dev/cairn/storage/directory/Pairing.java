@@ -53,7 +53,7 @@ public record Pairing(Path wal, Path lmdb) {
             Files.createFile(lmdb.resolve(PENDING + UUID.randomUUID()));
         }
         Directories.sync(lmdb);
-        String id = ids(lmdb, PENDING).get(0);
+        String id = ids(lmdb, PENDING).getFirst();
         if (ids(wal, PAIRED).isEmpty()) {
             Files.createFile(wal.resolve(PAIRED + id));
         }

@@ -260,7 +260,7 @@ public final class RestoredDirectory {
         }
         WalMetadata metadata = new WalMetadata(cluster.identity().memberId(), clusterId);
         // Every member has voted for the first one, as in a directory made by etcd's tool.
-        HardState state = new HardState(term, members.get(0).id(), index);
+        HardState state = new HardState(term, members.getFirst().id(), index);
         try (WalWriter wal = WalWriter.create(
                 log, metadata, BootstrapLog.entries(members), state, WalOptions.of(Runnable::run, WalListener.NONE))) {
             wal.saveSnapshot(place);

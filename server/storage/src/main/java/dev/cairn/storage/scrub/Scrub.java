@@ -187,7 +187,7 @@ public final class Scrub implements Duty {
     private long pauseAfter(long stepNanos) {
         return state instanceof Urgent
                 ? stepNanos
-                : Math.max(PAUSE_NANOS_MIN, Math.min(stepNanos * PAUSE_FACTOR, PAUSE_NANOS_MAX));
+                : Math.clamp(stepNanos * PAUSE_FACTOR, PAUSE_NANOS_MIN, PAUSE_NANOS_MAX);
     }
 
     @Override

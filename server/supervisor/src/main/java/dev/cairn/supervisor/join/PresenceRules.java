@@ -79,7 +79,7 @@ final class PresenceRules {
         Presence reporter = candidates.stream()
                 .filter(peer -> !peer.members().isEmpty())
                 .findFirst()
-                .orElse(candidates.get(0));
+                .orElse(candidates.getFirst());
         long clusterId = reporter.clusterId();
         if (candidates.stream().anyMatch(other -> other.clusterId() != clusterId)) {
             return postpone(Obstacle.SEVERAL_CLUSTERS.with());

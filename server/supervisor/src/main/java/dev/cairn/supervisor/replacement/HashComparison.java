@@ -116,7 +116,7 @@ public final class HashComparison {
         }
         // Members keep the hashes of their latest compactions, which cover all keys up to that revision.
         List<HashKv> kept = store.compactionHashes();
-        HashKv newest = kept.isEmpty() ? null : kept.get(kept.size() - 1);
+        HashKv newest = kept.isEmpty() ? null : kept.getLast();
         return last != null && newest != null && newest.hashRevision() > last.hashRevision() ? newest : store.hashKv(0);
     }
 

@@ -113,7 +113,7 @@ final class RepairRules {
             return null;
         }
         Duration pause = PAUSES.get(ages.size() - 1);
-        return ages.get(0).compareTo(pause) < 0 ? Obstacle.REPAIRED_RECENTLY.with(GoDuration.format(pause)) : null;
+        return ages.getFirst().compareTo(pause) < 0 ? Obstacle.REPAIRED_RECENTLY.with(GoDuration.format(pause)) : null;
     }
 
     /**

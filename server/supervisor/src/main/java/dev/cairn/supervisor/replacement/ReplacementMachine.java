@@ -214,7 +214,9 @@ public final class ReplacementMachine {
             if (alarms.isEmpty()) {
                 return new Answered(response(Kind.JOIN, view, subject), false);
             }
-            return isDryRun() ? new Answered(response(Kind.READY, view, subject), false) : new Disarming(alarms.get(0));
+            return isDryRun()
+                    ? new Answered(response(Kind.READY, view, subject), false)
+                    : new Disarming(alarms.getFirst());
         }
         if (oldIsRemoved
                 && view.replaced().stream()
@@ -269,7 +271,7 @@ public final class ReplacementMachine {
         }
         if (!alarms.isEmpty()) {
             // An alarm affects the whole cluster, and nobody else would disarm the alarm of a removed member.
-            return new Disarming(alarms.get(0));
+            return new Disarming(alarms.getFirst());
         }
         long id = old.learner() || request.replica()
                 ? RepairIds.forLearner(old.id())

@@ -221,27 +221,23 @@ public final class LineEncoder extends EncoderBase<ILoggingEvent> {
     }
 
     private static void value(StringBuilder line, @Nullable Object value, String next) {
-        if (value == null) {
-            line.append("null");
-        } else if (value instanceof Boolean || value instanceof Integer || value instanceof Long) {
-            line.append(value);
-        } else if (value instanceof Double number && (number.isNaN() || number.isInfinite())) {
-            text(line, number.toString());
-        } else if (value instanceof Number) {
-            line.append(value);
-        } else if (value instanceof Duration duration) {
-            text(line, GoDuration.format(duration));
-        } else if (value instanceof Collection<?> elements) {
-            line.append('[');
-            String divider = "";
-            for (Object element : elements) {
-                line.append(divider);
-                value(line, element, next);
-                divider = next;
+        switch (value) {
+            case Boolean _, Integer _, Long _ -> line.append(value);
+            case Double number when (number.isNaN() || number.isInfinite()) -> text(line, number.toString());
+            case Number _ -> line.append(value);
+            case Duration duration -> text(line, GoDuration.format(duration));
+            case Collection<?> elements -> {
+                line.append('[');
+                String divider = "";
+                for (Object element : elements) {
+                    line.append(divider);
+                    value(line, element, next);
+                    divider = next;
+                }
+                line.append(']');
             }
-            line.append(']');
-        } else {
-            text(line, value.toString());
+            case null -> line.append("null");
+            default -> text(line, value.toString());
         }
     }
 

@@ -55,7 +55,7 @@ record CallHeaders(Metadata metadata, @Nullable Duration timeout) {
      */
     static CallHeaders of(Map<String, List<String>> headers) throws JsonFormatException {
         List<String> timeouts = headers.getOrDefault(TIMEOUT, List.of());
-        Duration timeout = timeouts.isEmpty() || timeouts.get(0).isEmpty() ? null : timeout(timeouts.get(0));
+        Duration timeout = timeouts.isEmpty() || timeouts.getFirst().isEmpty() ? null : timeout(timeouts.getFirst());
         Metadata metadata = new Metadata();
         for (Map.Entry<String, List<String>> header : headers.entrySet()) {
             String name = header.getKey();

@@ -68,7 +68,7 @@ public record HttpRequest(
 
     public @Nullable String header(String lowerCaseName) {
         List<String> values = headers.get(lowerCaseName);
-        return values == null || values.isEmpty() ? null : values.get(0);
+        return values == null || values.isEmpty() ? null : values.getFirst();
     }
 
     /** The parameters of the query. A parameter without a value has an empty string. */

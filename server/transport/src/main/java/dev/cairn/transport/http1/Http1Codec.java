@@ -127,7 +127,7 @@ final class Http1Codec extends CombinedChannelDuplexHandler<HttpRequestDecoder, 
             super.decode(ctx, in, out);
             int read = in.readerIndex() - start;
             searchedBytes = out.isEmpty() && read == 0 ? in.readableBytes() : 0;
-            if (out.isEmpty() || out.get(0) instanceof HttpRequest || read > CHUNK_BYTES_MAX) {
+            if (out.isEmpty() || out.getFirst() instanceof HttpRequest || read > CHUNK_BYTES_MAX) {
                 lineBytes = Math.max(lineBytes, read);
             }
             pendingBytes = out.isEmpty() ? pendingBytes + read + HEADER_BYTES * lines(in, start, read) : 0;
@@ -172,7 +172,7 @@ final class Http1Codec extends CombinedChannelDuplexHandler<HttpRequestDecoder, 
             List<String> codings = request.headers().getAll(HttpHeaderNames.TRANSFER_ENCODING);
             return codings.isEmpty()
                     || (codings.size() == 1
-                            && codings.get(0).equalsIgnoreCase("chunked")
+                            && codings.getFirst().equalsIgnoreCase("chunked")
                             && request.protocolVersion().equals(HttpVersion.HTTP_1_1));
         }
     }

@@ -260,7 +260,7 @@ public final class ClientPort {
     private void bindGrpc(
             List<EtcdUrl> urls, ServedMethods methods, Supplier<Content> content, @Nullable HttpHandler http)
             throws IOException {
-        EtcdUrl url = urls.get(0);
+        EtcdUrl url = urls.getFirst();
         boolean secure = urls.stream().anyMatch(EtcdUrl::tls);
         int messageBytesMax = messageBytesMax(config);
         int bodyBytesMax = RequestLimits.bodyBytesMax(messageBytesMax, memory);

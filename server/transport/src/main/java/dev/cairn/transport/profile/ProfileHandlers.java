@@ -122,7 +122,9 @@ public final class ProfileHandlers {
 
     private static boolean wantsCollection(HttpRequest request) {
         List<String> values = request.parameters().getOrDefault("gc", List.of());
-        return !values.isEmpty() && !values.get(0).isEmpty() && !values.get(0).equals("0");
+        return !values.isEmpty()
+                && !values.getFirst().isEmpty()
+                && !values.getFirst().equals("0");
     }
 
     private static String threadNames() {
@@ -171,7 +173,7 @@ public final class ProfileHandlers {
     private static Duration length(HttpRequest request, Duration usual) {
         List<String> values = request.parameters().getOrDefault("seconds", List.of());
         try {
-            double seconds = values.isEmpty() ? 0 : Double.parseDouble(values.get(0));
+            double seconds = values.isEmpty() ? 0 : Double.parseDouble(values.getFirst());
             if (!(seconds > 0)) {
                 return usual;
             }

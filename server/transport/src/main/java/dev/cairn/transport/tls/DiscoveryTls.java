@@ -31,7 +31,7 @@ public final class DiscoveryTls {
                 || !settings.caFile().isEmpty()
                 || !settings.insecureTransport()
                 || settings.insecureSkipVerify();
-        String first = settings.endpoints().get(0);
+        String first = settings.endpoints().getFirst();
         boolean secured = first.startsWith("https://") || first.startsWith("unixs:");
         boolean plain = first.startsWith("http://") || first.startsWith("unix:");
         if (plain && !(settings.certFile() + settings.caFile()).isEmpty()) {

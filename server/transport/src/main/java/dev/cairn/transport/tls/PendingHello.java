@@ -30,7 +30,7 @@ final class PendingHello {
     static @Nullable ByteBuffer of(SSLEngine engine) {
         Object reached = engine;
         for (VarHandle field : PATH) {
-            if (!field.coordinateTypes().get(0).isInstance(reached)) {
+            if (!field.coordinateTypes().getFirst().isInstance(reached)) {
                 // The handshake has ended, or the application has installed another provider of TLS.
                 return null;
             }

@@ -236,7 +236,7 @@ public final class DialTls {
     }
 
     private static void refuseCommonName(TlsFile file) throws TlsException {
-        String name = Certificates.in(file).get(0).commonName();
+        String name = Certificates.in(file).getFirst().commonName();
         if (!name.isEmpty()) {
             throw new TlsException("cert has non empty Common Name (" + name + "): " + file.path());
         }

@@ -34,13 +34,13 @@ public final class TlsIdentity extends X509ExtendedKeyManager {
             throw certificateFile.bad(Certificates.ML_DSA);
         }
         PrivateKey key = PrivateKeys.in(keyFile);
-        if (chain.get(0) instanceof ParsedCertificate first && !first.hasKeyForTls()) {
+        if (chain.getFirst() instanceof ParsedCertificate first && !first.hasKeyForTls()) {
             throw certificateFile.bad(
                     "the first certificate has a key that TLS cannot use; use RSA with at least 1024 bits, ECDSA on P-256, P-384 or P-521, or Ed25519");
         }
         // The JDK signs with a key that the native library reads but cannot use.
         for (PrivateKey candidate : List.of(ProcessTls.accelerated(key), key)) {
-            if (matches(candidate, chain.get(0))) {
+            if (matches(candidate, chain.getFirst())) {
                 return new TlsIdentity(chain.toArray(X509Certificate[]::new), candidate);
             }
         }

@@ -91,7 +91,7 @@ public final class HistoryCheck {
             List<Event> missing =
                     revisions.events(watcher.key(), watcher.end(), watcher.toldUpTo() + 1, revisions.newest());
             if (!missing.isEmpty()) {
-                return "watch of " + watcher.key() + ": missing event " + missing.get(0);
+                return "watch of " + watcher.key() + ": missing event " + missing.getFirst();
             }
         }
         return null;

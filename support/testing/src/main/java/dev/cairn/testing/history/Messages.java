@@ -63,14 +63,11 @@ public final class Messages {
 
     private static RequestOp operation(Request request) {
         RequestOp.Builder operation = RequestOp.newBuilder();
-        if (request instanceof Request.Range range) {
-            operation.setRequestRange(range(range));
-        } else if (request instanceof Request.Put put) {
-            operation.setRequestPut(put(put));
-        } else if (request instanceof Request.Delete delete) {
-            operation.setRequestDeleteRange(delete(delete));
-        } else {
-            operation.setRequestTxn(txn((Request.Txn) request));
+        switch (request) {
+            case Request.Range range -> operation.setRequestRange(range(range));
+            case Request.Put put -> operation.setRequestPut(put(put));
+            case Request.Delete delete -> operation.setRequestDeleteRange(delete(delete));
+            default -> operation.setRequestTxn(txn((Request.Txn) request));
         }
         return operation.build();
     }

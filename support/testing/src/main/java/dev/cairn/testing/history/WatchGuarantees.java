@@ -60,7 +60,7 @@ public final class WatchGuarantees {
                         last,
                         one.isProgress()
                                 ? one.revision()
-                                : one.events().get(one.events().size() - 1).revision());
+                                : one.events().getLast().revision());
             }
             return last;
         }
@@ -81,7 +81,7 @@ public final class WatchGuarantees {
                 upTo = Math.max(upTo, told.revision());
                 continue;
             }
-            long first = told.events().get(0).revision();
+            long first = told.events().getFirst().revision();
             if (first <= upTo) {
                 wrong.add("order, uniqueness or atomicity: event of revision " + first + " after events up to revision "
                         + upTo + ": " + told);
