@@ -27,6 +27,9 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
         record Recorded() implements Effect {}
 
         record Revoked(Revocation ended) implements Effect {}
+
+        /** The call has its record, so a later effect needs one of its own. */
+        record Late() implements Effect {}
     }
 
     private final CallAudit audit;
@@ -36,7 +39,7 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
     /** Set until the call is recorded, by its end or its cancellation. */
     private final AtomicReference<@Nullable Message> pending = new AtomicReference<>();
 
-    private volatile Effect effect = new Effect.None();
+    private final AtomicReference<Effect> effect = new AtomicReference<>(new Effect.None());
     private @Nullable R response;
 
     /** @param waitsAfterWriting whether the call succeeds only some time after its inner write, as a lock does */
@@ -105,8 +108,7 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
 
     /** The call has ended a lease. If it was cancelled before, its record has no keys, so it gets another. */
     void revoked(Revocation ended) {
-        effect = new Effect.Revoked(ended);
-        if (pending.get() == null) {
+        if (effect.getAndSet(new Effect.Revoked(ended)) instanceof Effect.Late) {
             audit.revoked(ended, () -> {});
         }
     }
@@ -119,7 +121,7 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
             return;
         }
         if (!waitsAfterWriting) {
-            effect = new Effect.Recorded();
+            effect.updateAndGet(before -> before instanceof Effect.Late ? before : new Effect.Recorded());
         }
         audit.wrote(keys, result, status, respond);
     }
@@ -152,10 +154,10 @@ final class AuditedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
             respond.run();
             return;
         }
-        switch (effect) {
+        switch (effect.getAndSet(new Effect.Late())) {
             case Effect.Revoked(Revocation ended) -> audit.revoked(ended, respond);
             case Effect.Recorded _ when status.isOk() -> respond.run();
-            case Effect.Recorded _, Effect.None _ -> audit.ended(request, result, status, respond);
+            case Effect.Recorded _, Effect.None _, Effect.Late _ -> audit.ended(request, result, status, respond);
         }
     }
 }

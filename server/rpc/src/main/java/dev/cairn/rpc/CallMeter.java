@@ -1,5 +1,6 @@
 package dev.cairn.rpc;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import com.google.protobuf.MessageLite;
 import dev.cairn.admin.diagnosis.ClientTable.Client;
 import dev.cairn.admin.diagnosis.ClientTable.Kind;
@@ -16,7 +17,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows each unary call to its end, and gives all meters one {@link FinishedCall}. That costs three small objects and
+ * Follows each unary call to its end, and gives all meters one {@link FinishedCall}. That costs four small objects and
  * two readings of the clock. Thread-safe.
  */
 public final class CallMeter implements ServerInterceptor {
@@ -71,7 +72,7 @@ public final class CallMeter implements ServerInterceptor {
 
         @Override
         public void onComplete() {
-            if (timed.request == null && !timed.closed) {
+            if (timed.request == null && timed.end()) {
                 ClientMeter.aborted(timed.client, timed.getMethodDescriptor());
             }
             super.onComplete();
@@ -80,16 +81,18 @@ public final class CallMeter implements ServerInterceptor {
         /** In an outage most clients give up before the server's timeout. */
         @Override
         public void onCancel() {
-            if (timed.kind != Kind.OTHER && !timed.closed) {
-                timed.client.failed();
-            }
-            if (timed.request != null && !timed.closed) {
-                timed.cancelled = true;
-                clients.cancelled(timed.client, timed.getMethodDescriptor(), System.nanoTime() - timed.startNanos);
-                // A queue may keep the call for seconds, and the transport no longer counts the request's memory.
-                timed.request = null;
-            } else if (!timed.closed) {
-                ClientMeter.aborted(timed.client, timed.getMethodDescriptor());
+            if (timed.end()) {
+                if (timed.kind != Kind.OTHER) {
+                    timed.client.failed();
+                }
+                if (timed.request == null) {
+                    ClientMeter.aborted(timed.client, timed.getMethodDescriptor());
+                } else {
+                    long nanos = System.nanoTime() - timed.startNanos;
+                    clients.cancelled(timed.client, timed.getMethodDescriptor(), nanos);
+                    // A queue may keep the call for seconds, and the transport no longer counts the request's memory.
+                    timed.request = null;
+                }
             }
             super.onCancel();
         }
@@ -106,14 +109,16 @@ public final class CallMeter implements ServerInterceptor {
         private Kind kind = Kind.OTHER;
         private long startNanos;
 
-        /** A cancellation that misses this only miscounts one error. */
-        private boolean closed;
-
-        private boolean cancelled;
+        private final AtomicBoolean ended = new AtomicBoolean();
 
         Timed(ServerCall<Q, R> call, Client client) {
             super(call);
             this.client = client;
+        }
+
+        /** Whether the caller is the first to end the call, and so the one that counts it. */
+        boolean end() {
+            return !ended.getAndSet(true);
         }
 
         @Override
@@ -125,17 +130,15 @@ public final class CallMeter implements ServerInterceptor {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            closed = true;
-            // A cancellation on the event loop may clear the field at any time.
-            Q answered = request;
+            boolean counts = end();
             super.close(status, trailers);
-            if (!cancelled) {
-                long nanos = answered == null ? 0 : System.nanoTime() - startNanos;
+            if (counts) {
+                long nanos = request == null ? 0 : System.nanoTime() - startNanos;
                 finished(new FinishedCall(
                         this,
                         client,
                         kind,
-                        answered instanceof MessageLite message ? message : null,
+                        request instanceof MessageLite message ? message : null,
                         response,
                         status,
                         nanos));

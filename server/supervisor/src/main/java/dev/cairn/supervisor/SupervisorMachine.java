@@ -110,7 +110,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Files move only after a peer has reported a new ID for the member, or the record says that one has.
  *   <li>Moved files may be deleted later only if they were damaged, and the peer knew their directory ID. A crash while
  *       they move loses that proof, and they are kept.
- *   <li>Once a peer has reported the removal of the member ID, this process does not open the old files again.
+ *   <li>Once a peer has reported the removal of the member ID, this process does not open the old files again, unless
+ *       the volume has changed or the removal is on record in them.
  * </ol>
  */
 final class SupervisorMachine {
@@ -135,7 +136,7 @@ final class SupervisorMachine {
      * @param forced whether {@code --force-new-cluster} acts in this process. The operator has then chosen these files
      *     as the only copy.
      * @param namesPeers whether {@code --initial-cluster} names other members
-     * @param joins whether {@code --auto-join} is in effect, which implies the first two
+     * @param joins whether {@code --auto-join} is in effect, which implies {@code repairs} and {@code repairsEmpty}
      */
     record Settings(boolean repairs, boolean repairsEmpty, boolean forced, boolean namesPeers, boolean joins) {
         static Settings of(ServerConfig config, boolean forced) {

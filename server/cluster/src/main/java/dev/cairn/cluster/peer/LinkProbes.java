@@ -1,5 +1,6 @@
 package dev.cairn.cluster.peer;
 
+import java.util.concurrent.CancellationException;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SharedLookups;
@@ -94,7 +95,10 @@ public final class LinkProbes {
                     .setReached(true)
                     .setShortestTripMicros(nanos / 1000)
                     .build();
-        } catch (IOException | ExecutionException | InterruptedException e) {
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("the member stops");
+        } catch (IOException | ExecutionException e) {
             return failedLink(member, e, System.nanoTime() - startNanos);
         }
     }
