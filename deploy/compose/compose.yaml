@@ -25,6 +25,7 @@ x-cluster: &cluster
   ETCD_INITIAL_CLUSTER_TOKEN: etcd-cluster-1
   # Keeps an hour of history. Without compaction, the store would grow until it refuses writes.
   ETCD_AUTO_COMPACTION_RETENTION: 1h
+  ETCD_AUTO_COMPACTION_EARLY: "true"
   # A member with an empty volume bootstraps, joins or repairs, as its peers' answers require. That is safe, because a
   # container never starts without its named volume.
   ETCD_AUTO_JOIN: "true"

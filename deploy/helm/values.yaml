@@ -103,6 +103,8 @@ restore:
 # "periodic" with a duration, or "revision" with a number. A retention of 0 turns compaction off.
 autoCompactionMode: periodic
 autoCompactionRetention: 1h
+# Keeps less history if it would otherwise fill the quota and stop the writes.
+autoCompactionEarly: true
 
 initialClusterToken: etcd-cluster-k8s
 # With "existing", members that have all lost their volumes wait instead of bootstrapping an empty cluster.

@@ -133,6 +133,7 @@ spec:
             - --initial-cluster-token=etcd-cluster-1
             # Keeps an hour of history. Without compaction, the store would grow until it refuses writes.
             - --auto-compaction-retention=1h
+            - --auto-compaction-early
             # A member with an empty volume bootstraps, joins or repairs, as its peers' answers require. That is safe,
             # because a pod never starts without its PersistentVolumeClaim.
             - --auto-join

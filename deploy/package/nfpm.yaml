@@ -43,7 +43,7 @@ overrides:
     scripts:
       preinstall: preinst
   rpm:
-    depends: [glibc >= 2.17, coreutils, findutils, grep, sed, /usr/sbin/useradd]
+    depends: [glibc >= 2.17, coreutils, findutils, grep, sed, /usr/bin/setpriv, /usr/sbin/useradd]
     recommends: [ca-certificates]
     conflicts: [etcd]
 

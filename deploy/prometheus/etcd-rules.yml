@@ -1,6 +1,6 @@
 # Alerts for a cluster. Names, expressions, durations and severities are those of etcd 3.7, so existing runbooks and
 # silences still apply; only the descriptions differ. The label "job" is the name of the cluster. The group "cairn"
-# contains alerts on metrics that etcd does not have. The annotation "runbook" is a path in the distribution.
+# has one alert for all findings of the doctor. The annotation "runbook" is a path in the distribution.
 groups:
   - name: etcd
     rules:
@@ -175,125 +175,19 @@ groups:
           runbook_url: https://etcd.io/docs/v3.5/op-guide/maintenance/#defragmentation
   - name: cairn
     rules:
-      - alert: cairnQueueNearlyFull
+      - alert: cairnFinding
         expr: |
-          cairn_queue_entries{job=~".*etcd.*"} / cairn_queue_entries_max{job=~".*etcd.*"} > 0.8
-            or
-          cairn_queue_bytes{job=~".*etcd.*", queue!="watch-events"} / cairn_queue_bytes_max{job=~".*etcd.*"} > 0.8
+          max by (job, kind, severity, runbook) (cairn_findings{job=~".*etcd.*", severity="critical"}) > 0
+        for: 1m
+        annotations:
+          summary: 'The doctor has found {{ $labels.kind }}.'
+          description: 'The cluster "{{ $labels.job }}" needs a person; etcdutl doctor says what is wrong, and what to do.'
+          runbook: 'docs/operate/runbooks.md#{{ $labels.runbook }}'
+      - alert: cairnFinding
+        expr: |
+          max by (job, kind, severity, runbook) (cairn_findings{job=~".*etcd.*", severity="warning"}) > 0
         for: 5m
-        labels:
-          severity: warning
         annotations:
-          summary: A queue is nearly full.
-          description: 'The queue {{ $labels.queue }} of {{ $labels.instance }} of the cluster "{{ $labels.job }}" is filled to {{ $value | humanizePercentage }}; what does not fit waits or is refused.'
-          runbook: docs/operate/runbooks.md#heavy-clients
-      - alert: cairnMembersDiffer
-        expr: |
-          cairn_history_differing_peers{job=~".*etcd.*"} > 0
-        labels:
-          severity: critical
-        annotations:
-          summary: Members have different data.
-          description: 'The data of {{ $value }} members of the cluster "{{ $labels.job }}" differs from that of {{ $labels.instance }}; etcdutl doctor shows what each of them holds.'
-          runbook: docs/operate/runbooks.md#different-data
-      - alert: cairnMemberDamaged
-        expr: |
-          cairn_scrub_damaged{job=~".*etcd.*"} == 1
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: The files of a member are damaged.
-          description: 'The scrub has found damage at {{ $labels.instance }} of the cluster "{{ $labels.job }}"; the member ends when it reads that place.'
-          runbook: docs/operate/runbooks.md#damaged-member
-      - alert: cairnScrubFailing
-        expr: |
-          cairn_scrub_failing{job=~".*etcd.*"} == 1
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          summary: A member cannot read its files.
-          description: 'The scrub has failed to read the log or the store of {{ $labels.instance }} of the cluster "{{ $labels.job }}".'
-          runbook: docs/operate/runbooks.md#damaged-member
-      - alert: cairnRepairStuck
-        expr: |
-          cairn_repair_active{job=~".*etcd.*"} == 1
-        for: 10m
-        labels:
-          severity: critical
-        annotations:
-          summary: A repair does not end.
-          description: 'Member {{ $labels.instance }} of the cluster "{{ $labels.job }}" has been repairing itself for ten minutes and does not vote.'
-          runbook: docs/operate/runbooks.md#damaged-member
-      - alert: cairnBackupFailing
-        expr: |
-          cairn_backup_failing{job=~".*etcd.*"} == 1
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: Backups fail.
-          description: 'Backups of the kind {{ $labels.kind }} fail at {{ $labels.instance }} of the cluster "{{ $labels.job }}".'
-          runbook: docs/operate/runbooks.md#stale-backups
-      - alert: cairnBackupStale
-        expr: |
-          (time() - cairn_backup_last_success_timestamp_seconds{job=~".*etcd.*"}
-            > 2 * cairn_backup_interval_seconds{job=~".*etcd.*"} + 300)
-          and cairn_backup_writing{job=~".*etcd.*"} == 1
-        for: 30m
-        labels:
-          severity: warning
-        annotations:
-          summary: The newest full backup is too old.
-          description: '{{ $labels.instance }} of the cluster "{{ $labels.job }}" has taken no full backup for two intervals.'
-          runbook: docs/operate/runbooks.md#stale-backups
-      - alert: cairnBackupNoWriter
-        expr: |
-          max by (job) (cairn_backup_writing{job=~".*etcd.*"}) == 0
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: No member takes backups.
-          description: 'Members of the cluster "{{ $labels.job }}" have --backup-dir, but none of them writes backups.'
-          runbook: docs/operate/runbooks.md#stale-backups
-      - alert: cairnBackupGap
-        expr: |
-          cairn_backup_gap{job=~".*etcd.*"} == 1
-        labels:
-          severity: warning
-        annotations:
-          summary: The archive of backups has a gap.
-          description: '{{ $labels.instance }} of the cluster "{{ $labels.job }}" has found revisions that the backups lack and the store no longer has.'
-          runbook: docs/operate/runbooks.md#stale-backups
-      - alert: cairnBackupForked
-        expr: |
-          cairn_backup_forked{job=~".*etcd.*"} == 1
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: One place has the backups of two clusters, and none is chosen.
-          description: '{{ $labels.instance }} of the cluster "{{ $labels.job }}" has found the backups of a clone or of its predecessor. Restores fail until a branch is chosen.'
-          runbook: docs/operate/runbooks.md#forked-backups
-      - alert: cairnBackupUploadLate
-        expr: |
-          cairn_backup_upload_age_seconds{job=~".*etcd.*"} > 2 * cairn_backup_upload_window_seconds{job=~".*etcd.*"} + 300
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: The bucket lacks recent backups.
-          description: 'The newest state that the bucket can restore for the cluster "{{ $labels.job }}" is {{ $value | humanizeDuration }} old.'
-          runbook: docs/operate/runbooks.md#stale-backups
-      - alert: cairnAuditFailing
-        expr: |
-          cairn_audit_failing{job=~".*etcd.*"} == 1
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: The audit cannot be written.
-          description: 'Member {{ $labels.instance }} of the cluster "{{ $labels.job }}" cannot write its audit file.'
-          runbook: docs/operate/runbooks.md#failing-audit
+          summary: 'The doctor has found {{ $labels.kind }}.'
+          description: 'The cluster "{{ $labels.job }}" needs a person; etcdutl doctor says what is wrong, and what to do.'
+          runbook: 'docs/operate/runbooks.md#{{ $labels.runbook }}'

@@ -19,6 +19,7 @@ ETCD_LISTEN_METRICS_URLS: http://0.0.0.0:{{ $ports.metrics }}
 ETCD_LOG_LEVEL: {{ .Values.logLevel }}
 ETCD_AUTO_COMPACTION_MODE: {{ .Values.autoCompactionMode | default "periodic" }}
 ETCD_AUTO_COMPACTION_RETENTION: {{ include "etcd.text" .Values.autoCompactionRetention | default "0" | quote }}
+ETCD_AUTO_COMPACTION_EARLY: {{ and (dig "autoCompactionEarly" true .Values.AsMap) (not (has (include "etcd.text" .Values.autoCompactionRetention) (list "" "0"))) }}
 
 {{- if $secrets.root }}
 ETCD_INITIAL_ROOT_PASSWORD_FILE: /etc/etcd/root/password

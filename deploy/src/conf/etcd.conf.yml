@@ -10,4 +10,5 @@ initial-advertise-peer-urls: http://localhost:2380
 initial-cluster: default=http://localhost:2380
 initial-cluster-state: new
 auto-compaction-retention: 1h
+auto-compaction-early: true
 log-level: info

@@ -152,6 +152,11 @@ public final class WatchStream {
         });
     }
 
+    /** Whether the client may still read the range of any watcher. */
+    public boolean hasPermitted(Predicate<KeyRange> permitted) {
+        return watchers.stream().anyMatch(watcher -> permitted.test(watcher.range()));
+    }
+
     /**
      * Cancels the watchers whose range the client may no longer read, and drops their pending events. The others go on,
      * also those that {@link WatchOutput#permits} has held back.

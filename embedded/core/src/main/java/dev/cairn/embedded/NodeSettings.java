@@ -38,9 +38,10 @@ final class NodeSettings {
         MemberOptions.checkAllowed(given);
         Map<String, String> flags = new LinkedHashMap<>(given);
         flags.put("data-dir", dataDirectory.toString());
-        if (!flags.containsKey("auto-compaction-mode")) {
+        if (!flags.containsKey("auto-compaction-mode") && !flags.containsKey("auto-compaction-retention")) {
             // Otherwise the history of locks alone would fill the store.
-            flags.putIfAbsent("auto-compaction-retention", "1h");
+            flags.put("auto-compaction-retention", "1h");
+            flags.putIfAbsent("auto-compaction-early", "true");
         }
         boolean hasPeers = !Collections.disjoint(flags.keySet(), MemberOptions.CLUSTERING);
         if (!hasPeers) {

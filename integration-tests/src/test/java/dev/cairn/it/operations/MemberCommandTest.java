@@ -47,6 +47,10 @@ class MemberCommandTest {
             assertRefused(setAside + "/member", "is inside a data directory");
             assertRefused("remove m2 --force --wait=0s --endpoints=" + lost.clientUrl(), "must name another one");
 
+            String byProcess = "ok-to-stop --pid=" + cluster.member(0).pid();
+            for (String question : List.of(byProcess, "ok-to-stop m0" + endpoints.replace(" --user=root:secret", ""))) {
+                assertThat(member(question).success()).contains("It is safe to stop m0: 2 other voters serve");
+            }
             cluster.makeLeader(0);
             for (String command : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
                 cluster.ctl(0, command.split(" ")).success();
@@ -59,6 +63,12 @@ class MemberCommandTest {
                     () -> leader.page("/metrics").contains("Remote=\"" + oldId + "\"} 0"));
             assertRefused("remove m1 --force --wait=0s" + endpoints, "the quorum is at risk");
             assertRefused("wait --wait=0s" + endpoints, lost.clientUrl());
+            for (String question : List.of(byProcess, "ok-to-stop m1" + endpoints)) {
+                Command.Result answer = member(question);
+                assertThat(answer.out()).contains("Do not stop", "First bring back " + oldId);
+                assertThat(answer.exit()).isEqualTo(2);
+            }
+            assertThat(member("ok-to-stop m2" + endpoints).success()).contains("It is safe");
 
             Command.Result removed = inOwnProcess("remove" + self);
             assertThat(removed.success()).contains("Removed member " + oldId);
@@ -127,6 +137,7 @@ class MemberCommandTest {
                             .formatted(snapshot, data, wal)
                     + " --initial-advertise-peer-urls=%1$s --initial-cluster=m0=%1$s".formatted(server.peerUrl());
             assertRefused("remove m0 --endpoints=" + server.clientUrl(), "is the only voter");
+            assertThat(member("ok-to-stop --pid=" + server.pid()).exit()).isEqualTo(3);
             assertRefused(restore + " --seen-revision=3", "in use by etcd");
             assertRefused(
                     "set-aside --timeout=1ms --data-dir=" + directory.resolve("typo") + " --wal-dir=" + wal,

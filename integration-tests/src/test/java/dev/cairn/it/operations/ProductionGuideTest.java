@@ -8,7 +8,9 @@ import dev.cairn.it.operations.Hosts.Host;
 import dev.cairn.it.parallel.Parallel;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
+import dev.cairn.testing.Seed;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -35,11 +38,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 @Tag("platforms")
-@Timeout(1800)
+@Timeout(3600)
 class ProductionGuideTest {
     private static final int ADMIN = 100;
 
-    private static final String PAGE = "docs/operate/cluster.md";
+    static final String PAGE = "docs/operate/cluster.md";
 
     /** Takes the steps of {@code deploy/release} from the distribution to the packages. */
     private static final String BUILD_PACKAGE = """
@@ -97,8 +100,23 @@ class ProductionGuideTest {
         restore();
         changeMembers();
         renewCertificates();
-        upgrade();
+ // The seeded procedures change the CAs.
+ Stream.of("ca.new.crt", "ca.old.crt", "rm").forEach(page::commands);
+ upgrade();
         assertThat(page.isFinished()).isTrue();
+    }
+
+    /** {@code -Dcairn.procedures=N} sets how many are taken. */
+    @Test
+    void shouldSurviveItsProceduresInAnyOrder() throws IOException {
+        setUp();
+        createUsers();
+        GuideProcedures procedures =
+                new GuideProcedures(admin, members, this::bootWithPackage, String.join("", configuration));
+        Seed.run(Seed.choose(), seed -> {
+            procedures.take(new Random(seed), Integer.getInteger("cairn.procedures", 12));
+            return seed;
+        });
     }
 
     private void setUp() {
@@ -157,7 +175,7 @@ class ProductionGuideTest {
     private void monitor() {
         admin.shell(page.commands("systemctl restart prometheus"));
         repeatStep(admin, "promtool");
-        assertThat(admin.shell("curl -sf localhost:9090/api/v1/rules")).contains("cairnBackupFailing");
+        assertThat(admin.shell("curl -sf localhost:9090/api/v1/rules")).contains("cairnFinding");
         assertThat(admin.shell("cat etcd.json")).contains("etcd_server_has_leader");
         repeatStep(first(), "doctor");
     }
@@ -178,16 +196,16 @@ class ProductionGuideTest {
     private void changeMembers() throws IOException {
         Host added = bootWithPackage(4);
         admin.shell(page.commands("./issue m4"));
-        configure(added, 4);
+ first().shell(page.commands("user add root-m4"));
+ configure(added, 4);
         step(added, "member add");
         members.add(added);
-        // The page has these commands once, after the three changes that each end with them.
-        String updateLists = RunbookPage.read(PAGE).commands("update-the-lists-of-members");
-        onEachMember(updateLists);
+        
         assertServes();
 
-        step(members.remove(0), "member remove");
-        onEachMember(updateLists);
+        Host removed = members.removeFirst();
+        step(removed, "member remove");
+        assertThat(removed.run("etcdctl get /app/key").err()).contains("permission denied");
         assertServes();
 
         Host moved = members.get(1);
@@ -195,13 +213,16 @@ class ProductionGuideTest {
         step(moved, "member update");
         moved.shell("ip address flush dev link0; ip address add " + Hosts.SUBNET + "13/24 dev link0 scope global");
         moved.shell(page.commands("systemctl start"));
-        onEachMember(page.commands("ETCD_INITIAL_CLUSTER"));
+        onEachMember(". ~/etcd.sh");
         assertServes();
         assertThat(first().shell("echo $ETCDCTL_ENDPOINTS").strip().split(","))
                 .containsExactlyInAnyOrder(
                         "https://" + Hosts.SUBNET + "2:2379",
                         "https://" + Hosts.SUBNET + "13:2379",
                         "https://" + Hosts.SUBNET + "4:2379");
+        eventually(() -> assertThat(admin.shell("promtool query instant http://localhost:9090 'up == 1'").lines())
+                .hasSize(3)
+                .anyMatch(line -> line.contains(Hosts.SUBNET + "13:2381")));
     }
 
     private void renewCertificates() {
@@ -222,6 +243,11 @@ class ProductionGuideTest {
             assertThat(member.shell(process)).isNotEqualTo(before);
         }
         assertServes();
+        members.getLast().shell("systemctl stop etcd");
+        String kept = first().shell(process);
+        assertThat(first().shell(upgrade.lines().findFirst().orElseThrow())).contains("Do not stop m2");
+        assertThat(first().shell(process)).isEqualTo(kept);
+        members.getLast().shell("systemctl start etcd");
         // The doctor may still warn of the restarts, for ten minutes.
         eventually(() -> assertThat(first().run("etcdutl doctor").out().lines())
                 .noneMatch(line -> line.contains("backup"))
@@ -247,10 +273,14 @@ class ProductionGuideTest {
         return directory.resolve("cairn.deb");
     }
 
-    private Host bootWithPackage(int number) throws IOException {
-        Host host = hosts.boot(number, List.of(deb + ":/root/cairn_0.deb:ro"));
-        host.shell("apt-get install ./cairn_*.deb");
-        return host;
+    private Host bootWithPackage(int number) {
+        try {
+            Host host = hosts.boot(number, List.of(deb + ":/root/cairn_0.deb:ro"));
+            host.shell("apt-get install ./cairn_*.deb");
+            return host;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private Host first() {
@@ -274,7 +304,7 @@ class ProductionGuideTest {
         eventually(() -> output.check(host.shell(commands)));
     }
 
-    private static void eventually(ThrowingRunnable assertion) {
+    static void eventually(ThrowingRunnable assertion) {
         await().atMost(Hosts.LIMIT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofSeconds(1))

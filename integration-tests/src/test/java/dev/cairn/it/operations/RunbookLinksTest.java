@@ -26,6 +26,6 @@ class RunbookLinksTest {
         String rules = Files.readString(Programs.repository().resolve("deploy/prometheus/etcd-rules.yml"));
         assertThat(Pattern.compile("- alert: ").splitAsStream(rules).skip(1))
                 .isNotEmpty()
-                .allSatisfy(rule -> assertThat(rule).containsPattern("runbook: docs/operate/runbooks\\.md#[a-z-]+"));
+                .allSatisfy(rule -> assertThat(rule).containsPattern("runbook: '?docs/operate/runbooks\\.md#[a-z{]"));
     }
 }

@@ -2,7 +2,9 @@ package dev.cairn.it.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.kit.StubClient;
+import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import dev.cairn.it.proxy.Accounts.Loss;
@@ -18,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,6 +58,19 @@ class OutlivingStreamsTest {
     @Test
     void shouldEndWithAPasswordAndARole() throws Exception {
         assertEnded(new Plan("simple", LONG_TTL, List.of(DIRECT, GRPC_PROXY), List.of(Loss.PASSWORD, Loss.ROLE)));
+    }
+
+    @Test
+    void shouldLetEtcdctlSayWhyItsWatchHasEnded() {
+        try (ServerProcess server = ServerProcess.start(Programs.ours(), directory, "--bcrypt-cost=4")) {
+            Stream.of("user add root:secret", "user add app:secret", "role add app", "user grant-role app app",
+                            "role grant-permission app read key", "put key first", "auth enable")
+                    .forEach(line -> server.ctl(line.split(" ")).success());
+            Command watch = Command.start(Command.etcdctl(server, "--user=app:secret", "watch", "key", "--rev=1"));
+            watch.awaitLines(3, ProcessCluster.LIMIT);
+            server.ctl("--user=root:secret", "role", "revoke-permission", "app", "key").success();
+            assertThat(watch.await(ProcessCluster.LIMIT).err()).contains("permission denied");
+        }
     }
 
     @Test

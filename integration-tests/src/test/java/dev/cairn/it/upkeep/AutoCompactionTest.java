@@ -3,10 +3,14 @@ package dev.cairn.it.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.ServerPair;
 import dev.cairn.it.kit.StubClient;
+import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +31,31 @@ class AutoCompactionTest {
 
     @TempDir
     Path directory;
+
+    /** The writes take several quotas. They may be refused while the backups still need the newest history. */
+    @Test
+    @MostlyWaits
+    void shouldCompactEarlyWithoutAGapInTheBackups() throws IOException {
+        Path backups = Files.createDirectory(directory.resolve("backups"));
+        try (ServerProcess server = ServerProcess.start(
+                        Programs.ours(),
+                        directory.resolve("member"),
+                        "--auto-compaction-retention=1h",
+                        "--auto-compaction-early",
+                        "--quota-backend-bytes=4000000",
+                        "--backup-dir=" + backups);
+                StubClient client = StubClient.of(server)) {
+            for (int i = 0; i < 60; i++) {
+                await().atMost(Duration.ofSeconds(60))
+                        .pollDelay(Duration.ZERO)
+                        .ignoreExceptions()
+                        .until(() -> client.put("key", "x".repeat(100_000)) > 0);
+            }
+            assertThat(Etcdutl.ours("doctor", "--endpoints=" + server.target()).out()).contains("[history-cut]").doesNotContain("backup");
+            server.terminate(Duration.ofSeconds(30));
+            assertThat(Etcdutl.ours("backup", "list", backups.toString()).success()).containsOnlyOnce("restorable").contains(" to 61,");
+        }
+    }
 
     @Test
     void shouldKeepTheLastFiveSeconds() {

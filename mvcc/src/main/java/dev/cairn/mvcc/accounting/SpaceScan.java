@@ -17,8 +17,12 @@ public final class SpaceScan {
     public interface Visitor {
         void live(ByteString key, long bytes, boolean leased);
 
-        /** A version that was replaced or deleted after the last compaction, or the mark of such a deletion. */
-        void history(ByteString key, long bytes);
+        /**
+         * A version that was replaced or deleted after the last compaction, or the mark of such a deletion.
+         *
+         * @param revision that of the change. A compaction up to it removes the version.
+         */
+        void history(ByteString key, long revision, long bytes);
 
         /** Called between two transactions. */
         default void afterStep() {}
@@ -45,8 +49,7 @@ public final class SpaceScan {
         }
         ReplacedVersions history;
         try (ReadView view = open()) {
-            history = new ReplacedVersions(
-                    view, range, compacted, revision, (key, at, bytes) -> visitor.history(key, bytes));
+            history = new ReplacedVersions(view, range, compacted, revision, visitor::history);
         }
         while (!visitVersions(history)) {
             visitor.afterStep();

@@ -745,6 +745,11 @@ public final class MvccStore implements StoreWrites, AutoCloseable {
     }
 
     @Override
+    public long compactableDespite(HistoryHolder holder) {
+        return pins.compactableDespite(holder);
+    }
+
+    @Override
     public int dropReaders(HistoryHolder holder) {
         return pins.breakPinsOf(holder, state.compacted());
     }

@@ -52,6 +52,9 @@ public interface StoreSpace {
     /** Gives up the readers of this kind that delay a compaction, and returns their number. */
     int dropReaders(HistoryHolder holder);
 
+    /** The highest revision up to which a compaction need not wait for a reader of this kind. */
+    long compactableDespite(HistoryHolder holder);
+
     /** The number of responses and watchers that were given up for room. */
     long droppedReaders();
 

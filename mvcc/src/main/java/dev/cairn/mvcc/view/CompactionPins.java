@@ -165,6 +165,17 @@ public final class CompactionPins {
         return broken;
     }
 
+    /** The highest revision up to which a compaction need not wait for a reader of this kind. */
+    public long compactableDespite(HistoryHolder holder) {
+        synchronized (pins) {
+            return pins.stream()
+                    .filter(pin -> pin.holder == holder)
+                    .mapToLong(pin -> Math.max(pin.rangeRevision, pin.needed - 1))
+                    .min()
+                    .orElse(NONE);
+        }
+    }
+
     /** The number of responses and watchers whose pins {@link #breakPinsOf} has broken. */
     public long droppedClients() {
         return droppedClients.get();

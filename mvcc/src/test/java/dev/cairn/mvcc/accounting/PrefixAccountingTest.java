@@ -273,7 +273,7 @@ class PrefixAccountingTest {
             }
 
             @Override
-            public void history(ByteString key, long bytes) {
+            public void history(ByteString key, long revision, long bytes) {
                 counted[1] += bytes;
             }
         });

@@ -186,7 +186,7 @@ class QuotaLimitsTest {
             public void live(ByteString key, long bytes, boolean leased) {}
 
             @Override
-            public void history(ByteString key, long bytes) {
+            public void history(ByteString key, long revision, long bytes) {
                 found[0] += bytes;
             }
 

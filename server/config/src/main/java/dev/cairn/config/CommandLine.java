@@ -138,7 +138,7 @@ public final class CommandLine {
         notices.add(running());
         try {
             Validation.checkAtStart(given);
-            TlsProtections.check(given, source);
+            TlsProtections.check(given, source, notices);
         } catch (ConfigException e) {
             notices.add(ConfigNotice.refusal("failed to start", e));
             return new Outcome.Exit(1, "", "", notices);

@@ -75,7 +75,7 @@ final class IgnoredSettings {
                     && GUARDS.contains(meant)
                     && meant != Options.DATA_DIR
                     && isGuard(meant, valueOf(meant, variable.getValue()))
-                    && !isGuard(meant, used.get(meant))) {
+                    && !isInEffect(meant)) {
                 throw new ConfigException("the variable " + name + " is unknown, and has no effect; set "
                         + meant.environmentName() + ", or unset that variable");
             }
@@ -102,9 +102,16 @@ final class IgnoredSettings {
         }
         if (option == Options.DATA_DIR) {
             checkDataDir(value.toString(), problem);
-        } else if (!isGuard(option, used.get(option))) {
+        } else if (!isInEffect(option)) {
             throw new ConfigException(problem + "; set " + place(option) + " of the file, or remove that setting");
         }
+    }
+
+    /** The CA of a port alone makes it demand certificates. */
+    private boolean isInEffect(Option<?> option) {
+        return isGuard(option, used.get(option))
+                || (option == Options.CLIENT_CERT_AUTH && used.isChanged(Options.TRUSTED_CA_FILE))
+                || (option == Options.PEER_CLIENT_CERT_AUTH && used.isChanged(Options.PEER_TRUSTED_CA_FILE));
     }
 
     private static boolean isGuard(Option<?> option, Object value) {

@@ -256,6 +256,11 @@ final class Options {
             "periodic",
             Section.CLUSTERING,
             "Unit of the retention: 'periodic' for a duration (default unit: hours), 'revision' for revisions.");
+    static final Option<Boolean> AUTO_COMPACTION_EARLY = bool(
+            "auto-compaction-early",
+            "false",
+            Section.OPERATIONS,
+            "Compact before the retention ends if history is about to fill the quota.");
     static final String SKIP_V2_CHECK = "write-only-skip-check";
     static final Option<String> V2_DEPRECATION = choice(
             "v2-deprecation",

@@ -410,6 +410,10 @@ public final class ServerConfig {
         return values.get(Options.PRE_VOTE);
     }
 
+    public boolean autoCompactionEarly() {
+        return values.get(Options.AUTO_COMPACTION_EARLY);
+    }
+
     public CompactionMode autoCompactionMode() {
         return values.get(Options.AUTO_COMPACTION_MODE).equals("periodic")
                 ? CompactionMode.PERIODIC

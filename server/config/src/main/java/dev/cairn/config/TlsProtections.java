@@ -1,8 +1,10 @@
 package dev.cairn.config;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * Refuses TLS options that would protect nothing, such as {@code --client-cert-auth} for a port without TLS. etcd
@@ -44,14 +46,16 @@ final class TlsProtections {
 
     private final Values values;
     private final Validation.Source source;
+    private final List<ConfigNotice> notices;
 
-    private TlsProtections(Values values, Validation.Source source) {
+    private TlsProtections(Values values, Validation.Source source, List<ConfigNotice> notices) {
+        this.notices = notices;
         this.values = values;
         this.source = source;
     }
 
-    static void check(Values values, Validation.Source source) throws ConfigException {
-        new TlsProtections(values, source).check();
+    static void check(Values values, Validation.Source source, List<ConfigNotice> notices) throws ConfigException {
+        new TlsProtections(values, source, notices).check();
     }
 
     private void check() throws ConfigException {
@@ -63,7 +67,12 @@ final class TlsProtections {
         checkVerification(CLIENTS);
         if (!hasTls(Options.LISTEN_PEER_URLS)) {
             // A member needs its certificate and the CA to dial peers that have TLS.
-            refuseWithoutTls(PEERS, dialsWithTls() ? admission(PEERS) : all(PEERS));
+            refuseWithoutTls(PEERS, dialsWithTls() || isAlone() ? admission(PEERS) : all(PEERS));
+            if (!dialsWithTls() && all(PEERS).stream().anyMatch(values::isChanged)) {
+                notices.add(ConfigNotice.warn(
+                        "the peer certificates are not used, because no peer URL has TLS; change that before you add"
+                                + " a member"));
+            }
         }
         checkVerification(PEERS);
     }
@@ -135,6 +144,17 @@ final class TlsProtections {
             }
         }
         return false;
+    }
+
+    /** Such a member sends nothing that its certificates could protect. */
+    private boolean isAlone() {
+        long names = Arrays.stream(values.get(Options.INITIAL_CLUSTER).split(",", -1))
+                .map(entry -> entry.split("=", -1)[0].strip())
+                .distinct()
+                .count();
+        return names == 1
+                && Stream.of(Options.DISCOVERY, Options.DISCOVERY_ENDPOINTS, Options.DISCOVERY_SRV)
+                        .noneMatch(values::isChanged);
     }
 
     /** The list is not parsed, because a member that has a log starts with any text there. */

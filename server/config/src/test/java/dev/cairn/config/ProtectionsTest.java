@@ -20,14 +20,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProtectionsTest {
     /** Capital words in the tables stand for these flags. */
     private static final Map<String, String> SHORT = Map.of(
-            "HTTPS", "--listen-client-urls=https://127.0.0.1:1 --advertise-client-urls=https://127.0.0.1:1",
-            "FILES", "--cert-file=c --key-file=k",
-            "CA", "--trusted-ca-file=ca",
-            "METRICS", "--listen-metrics-urls=https://127.0.0.1:3",
-            "PEER_HTTPS", "--listen-peer-urls=https://127.0.0.1:2",
-            "PEER_FILES", "--peer-cert-file=c --peer-key-file=k",
-            "PEER_CA", "--peer-trusted-ca-file=ca",
-            "OTHERS", "--initial-cluster=default=http://localhost:2380,b=https://127.0.0.1:4");
+            "HTTPS",
+            "--listen-client-urls=https://127.0.0.1:1 --advertise-client-urls=https://127.0.0.1:1",
+            "FILES",
+            "--cert-file=c --key-file=k",
+            "CA",
+            "--trusted-ca-file=ca",
+            "METRICS",
+            "--listen-metrics-urls=https://127.0.0.1:3",
+            "PEER_HTTPS",
+            "--listen-peer-urls=https://127.0.0.1:2",
+            "PEER_FILES",
+            "--peer-cert-file=c --peer-key-file=k",
+            "PEER_CA",
+            "--peer-trusted-ca-file=ca",
+            "PLAIN_OTHERS",
+            "--initial-cluster=default=http://localhost:2380,b=http://127.0.0.1:4",
+            "OTHERS",
+            "--initial-cluster=default=http://localhost:2380,b=https://127.0.0.1:4");
 
     private static final String SECURED = """
             listen-client-urls: https://127.0.0.1:1
@@ -86,8 +96,10 @@ class ProtectionsTest {
             HTTPS FILES --client-cert-allowed-hostname=h | --client-cert-allowed-hostname | --trusted-ca-file
             HTTPS FILES CA --client-cert-allowed-hostname= | is empty | list the allowed names
             HTTPS --auto-tls CA --client-cert-auth | --client-cert-auth, --trusted-ca-file would | --cert-file
-            PEER_FILES PEER_CA | --peer-trusted-ca-file | --listen-peer-urls
-            --peer-auto-tls | --peer-auto-tls | https://
+            PLAIN_OTHERS PEER_FILES PEER_CA | --peer-trusted-ca-file | --listen-peer-urls
+            --discovery-srv=example.test PEER_FILES | --peer-cert-file | --listen-peer-urls
+            PEER_FILES PEER_CA --peer-client-cert-auth | --peer-client-cert-auth would | https://
+            PLAIN_OTHERS --peer-auto-tls | --peer-auto-tls | https://
             OTHERS PEER_FILES PEER_CA --peer-client-cert-auth | --peer-client-cert-auth would | https://
             OTHERS PEER_FILES PEER_CA --peer-crl-file=l | --peer-crl-file would | https://
             PEER_HTTPS PEER_FILES --peer-client-cert-auth | all public CAs | --peer-trusted-ca-file
@@ -111,6 +123,7 @@ class ProtectionsTest {
                 "HTTPS --listen-client-urls=unixs://socket:1 FILES CA --client-cert-auth",
                 "--listen-client-http-urls=https://127.0.0.1:1 FILES CA --client-cert-auth",
                 "METRICS FILES CA",
+                "PEER_FILES PEER_CA",
                 "OTHERS PEER_FILES PEER_CA",
                 "--initial-advertise-peer-urls=https://127.0.0.1:2 PEER_CA",
                 "PEER_HTTPS PEER_FILES PEER_CA ETCD_PEER_CERT_ALLOWED_CN=",
@@ -160,6 +173,8 @@ class ProtectionsTest {
             name: a | ETCD_HOST_WHITELIST=* ETCD_CONSOLE=write ETCD_TLS_MIN_VERSION=TLS1.2
             SECURED | ETCD_CLIENT_CERT_AUTH=true --cert-file=other
             SECURED;client-cert-auth: true;ca-file: c | ''
+            peer-transport-security: {cert-file: c, key-file: k, trusted-ca-file: ca, peer-client-cert-auth: true};\
+            listen-peer-urls: https://127.0.0.1:2 | ''
             name: a;client-cert-auth: false;cert-file: "";allowed-cn: [];auto-tls: | ''
             name: a;proxy: 'off';log-file: l;debug: true;log-package-levels: x;wal_dir: w;tls_max_version: TLS1.3 | ''
             x: &tls {auto-tls: true};peer-transport-security: *tls;listen-peer-urls: https://127.0.0.1:2 | ''

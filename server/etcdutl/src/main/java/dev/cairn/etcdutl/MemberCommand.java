@@ -13,6 +13,8 @@ import dev.cairn.etcdutl.member.MemberSelector;
 import dev.cairn.etcdutl.member.MemberSettings;
 import dev.cairn.etcdutl.member.MemberTrim;
 import dev.cairn.etcdutl.member.MembershipSteps;
+import dev.cairn.etcdutl.member.RunningServer;
+import dev.cairn.etcdutl.member.StopVerdict;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -22,6 +24,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -86,7 +89,8 @@ final class MemberCommand implements Runnable {
                     boolean ifRunning,
             @Mixin RunningCluster cluster)
             throws Exception {
-        new MemberTrim(KeptMembers.parse(keep), cluster, cluster.patience.limit(), out(), err()).run(ifRunning);
+        new MemberTrim(KeptMembers.parse(keep), cluster.endpoints, cluster.patience.limit(), out(), err())
+                .run(ifRunning);
     }
 
     @Command(
@@ -156,6 +160,33 @@ final class MemberCommand implements Runnable {
     }
 
     @Command(
+            name = "ok-to-stop",
+            description = {
+                "Says whether the cluster keeps its quorum without the member. The exit status is 0 if it does, 2 if it",
+                "does not, 3 if it has no quorum to keep, and 1 if that is unknown."
+            },
+            mixinStandardHelpOptions = true)
+    int okToStop(
+            @Mixin Selection member,
+            @Mixin ClusterOptions cluster,
+            @Option(
+                            names = "--pid",
+                            description = "Process of a server on this machine. Asks its peers with its settings.")
+                    Optional<Long> pid)
+            throws Exception {
+        StopVerdict verdict;
+        if (pid.isPresent()) {
+            RunningServer server = RunningServer.of(pid.get());
+            verdict = server.okToStop(
+                    member.other == null ? MemberSelector.of(server.config().name()) : member.selector());
+        } else {
+            verdict = new MembershipSteps(cluster, Duration.ZERO, err()).okToStop(member.selector());
+        }
+        out().println(verdict.text());
+        return verdict.exit();
+    }
+
+    @Command(
             name = "restore",
             description = {
                 "Checks a snapshot, restores it for a stopped member, and sets the old data aside.",
@@ -207,17 +238,23 @@ final class MemberCommand implements Runnable {
         }
     }
 
-    /** The options of the steps that call a cluster. */
-    static final class RunningCluster implements ClusterEndpoints {
+    /** The options of the steps that call a cluster until they succeed. */
+    static final class RunningCluster {
         @Mixin
-        private ClusterConnection connection = new ClusterConnection(Duration.ofSeconds(7));
+        private ClusterOptions endpoints = new ClusterOptions();
 
         @Mixin
         private Patience patience = new Patience();
 
         MembershipSteps steps(PrintWriter err) throws ConfigException {
-            return new MembershipSteps(this, patience.limit(), err);
+            return new MembershipSteps(endpoints, patience.limit(), err);
         }
+    }
+
+    /** The options that lead to a cluster. */
+    static final class ClusterOptions implements ClusterEndpoints {
+        @Mixin
+        private ClusterConnection connection = new ClusterConnection(Duration.ofSeconds(7));
 
         @Override
         public List<String> all() {

@@ -1,20 +1,25 @@
 package dev.cairn.server;
 
+import dev.cairn.admin.accounting.EarlyCompaction;
 import dev.cairn.admin.accounting.PrefixMonitor;
 import dev.cairn.admin.accounting.QuotaResumption;
 import dev.cairn.admin.audit.RecentAudit;
 import dev.cairn.admin.diagnosis.ClientTable;
 import dev.cairn.admin.diagnosis.DiagnosisText;
+import dev.cairn.admin.diagnosis.FindingGauges;
 import dev.cairn.admin.diagnosis.LargestPrefixes;
 import dev.cairn.admin.diagnosis.MetricSamples;
 import dev.cairn.admin.diagnosis.SelfObserver;
 import dev.cairn.admin.diagnosis.Trends;
+import dev.cairn.backup.schedule.ScheduledBackups;
 import dev.cairn.cluster.peer.LinkProbes;
 import dev.cairn.cluster.peer.PeerLinks;
 import dev.cairn.cluster.peer.PeerReports;
+import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.Release;
 import dev.cairn.config.ServerConfig;
 import dev.cairn.loops.Duty;
+import dev.cairn.loops.NanoClock;
 import dev.cairn.loops.PeriodicDuties;
 import dev.cairn.loops.Watchdog;
 import dev.cairn.member.MemberCore;
@@ -26,7 +31,6 @@ import dev.cairn.member.request.MemberReports;
 import dev.cairn.mvcc.StoreSizes;
 import dev.cairn.mvcc.store.SharedStore;
 import dev.cairn.proto.EtcdVersion;
-import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.cairnpb.MemberReport;
 import dev.cairn.proto.cairnpb.ReportRequest;
@@ -49,7 +53,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -72,6 +75,11 @@ final class AdminExtension implements Extension {
     private final MetricSamples timeline;
     private final HostVitals host;
 
+    private final int metricsPort;
+
+    /** Null without {@code --auto-compaction-early}. */
+    private final @Nullable EarlyCompaction earlyCompaction;
+
     private final PrefixMonitor monitor;
     private final CompletableFuture<?> published;
 
@@ -80,7 +88,7 @@ final class AdminExtension implements Extension {
     private final ExecutorService scans;
 
     /** Null without scheduled backups. */
-    private volatile @Nullable Function<ReportRequest, BackupStatus> backupStatus;
+    private volatile @Nullable ScheduledBackups backups;
 
     AdminExtension(ServerResources resources, MemberCore core, Supplier<Watchdog.@Nullable Stall> stall) {
         ServerConfig config = resources.config;
@@ -127,6 +135,23 @@ final class AdminExtension implements Extension {
                 access);
         diagnosis = new DiagnosisCalls(local.id(), access, reports, new LargestPrefixes(store, scans));
 
+        FindingGauges.register(metrics.cairn, () -> diagnosis.diagnose(Diagnosis.Detail.PUBLIC), NanoClock.SYSTEM);
+        metricsPort = config.listenMetricsUrls().stream()
+                .mapToInt(EtcdUrl::port)
+                .filter(port -> port > 0)
+                .findFirst()
+                .orElse(0);
+        earlyCompaction = config.autoCompactionEarly()
+                ? new EarlyCompaction(
+                        store,
+                        stateMachine.quota().limitBytes(),
+                        replication.status()::isLeader,
+                        reports,
+                        local.proposer(),
+                        scans,
+                        NanoClock.SYSTEM)
+                : null;
+
         var intended = new IntendedMembersCalls(replication.cluster(), replication.reads(), local.proposer());
         service = new AdminService(local, reports, recentAudit, timeline, diagnosis, intended, pages, scans);
     }
@@ -141,8 +166,8 @@ final class AdminExtension implements Extension {
     }
 
     /** Adds scheduled backups to the reports of this member. Call it before the peer port serves. */
-    void reportBackups(Function<ReportRequest, BackupStatus> status) {
-        backupStatus = status;
+    void reportBackups(ScheduledBackups scheduled) {
+        backups = scheduled;
     }
 
     ClientTable clients() {
@@ -176,6 +201,10 @@ final class AdminExtension implements Extension {
                 request -> diagnosis
                         .diagnose(Diagnosis.Detail.PUBLIC)
                         .thenApply(found -> HttpResponse.plain(200, DiagnosisText.of(found))));
+        router.get(
+                ScrapeTargets.PATH,
+                _ -> CompletableFuture.completedFuture(HttpResponse.json(
+                        200, ScrapeTargets.json(replication.cluster().view().members(), metricsPort))));
     }
 
     @Override
@@ -194,6 +223,10 @@ final class AdminExtension implements Extension {
         duties.add(PeriodicDuties.every(RESUMPTION_NANOS, nowNanos, quotas::doWork));
         duties.add(PeriodicDuties.onlyEvery(TimeUnit.SECONDS.toNanos(1), nowNanos, monitor::run));
         duties.add(PeriodicDuties.onlyEvery(Trends.INTERVAL.toNanos(), nowNanos, this::sampleHost));
+        if (earlyCompaction != null) {
+            duties.add(PeriodicDuties.onlyEvery(
+                    EarlyCompaction.CHECK_INTERVAL.toNanos(), nowNanos, earlyCompaction::check));
+        }
         return duties;
     }
 
@@ -214,6 +247,8 @@ final class AdminExtension implements Extension {
                                         .addAllLinks(links)
                                         .addAllLookups(probes.lookups())
                                         .addAllMembership(reports.membership())
+                                        .setEarlyCompaction(
+                                                earlyCompaction == null ? 0 : earlyCompaction.recentRevision())
                                         .build())
                 : CompletableFuture.completedFuture(Vitals.getDefaultInstance());
         return measured.thenApply(vitals -> observer.extend(report(request), vitals, request));
@@ -240,11 +275,12 @@ final class AdminExtension implements Extension {
         request.getAuthorRevisionsList().stream()
                 .limit(AUTHORS_MAX)
                 .forEach(revision -> recentAudit.authorOf(revision).ifPresent(report::addAuthors));
-        Function<ReportRequest, BackupStatus> backups = backupStatus;
-        if (backups != null) {
-            report.setBackups(backups.apply(request));
+        ScheduledBackups scheduled = backups;
+        if (scheduled != null) {
+            report.setBackups(scheduled.status(request));
         }
-        return report.build();
+        return report.setCompactableRevision(scheduled == null ? Long.MAX_VALUE : scheduled.compactableRevision())
+                .build();
     }
 
     @Override

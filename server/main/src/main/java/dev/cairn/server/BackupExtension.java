@@ -60,7 +60,7 @@ final class BackupExtension implements Extension {
                 NanoClock.SYSTEM);
         backups = new ScheduledBackups(
                 config.backups().orElseThrow(), resources.files.bucket, host, resources.metrics.backups());
-        admin.reportBackups(backups::status);
+        admin.reportBackups(backups);
     }
 
     @Override

@@ -46,6 +46,9 @@ public final class ServerCommand {
     /** How long a stop may take. Kubernetes kills a process 30 s after it has asked it to stop. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(25);
 
+    /** Ten times what a slow machine needs. */
+    private static final Duration IMPORT_PER_GIB = Duration.ofMinutes(10);
+
     private final ServerConfig config;
     private final ProcessControl process;
 
@@ -72,6 +75,7 @@ public final class ServerCommand {
                         .addKeyValue("dir-type", "member")
                         .log();
             }
+            allowTimeForImport();
             return serve();
         } catch (DiscoveryException e) {
             Optional<DiscoveryUrl> url = config.discoveryUrl();
@@ -100,6 +104,14 @@ public final class ServerCommand {
                     .addKeyValue("runbook", StopReason.of(e).runbook().link())
                     .log();
             return EXIT_FAILURE;
+        }
+    }
+
+    /** An import that systemd ends begins again at the next start, so it would never finish. */
+    private void allowTimeForImport() {
+        long bytes = config.memberDir().resolve("snap/db").toFile().length();
+        if (bytes > 0) {
+            ServiceManager.extendStart(IMPORT_PER_GIB.multipliedBy(Math.ceilDiv(bytes, 1L << 30)));
         }
     }
 

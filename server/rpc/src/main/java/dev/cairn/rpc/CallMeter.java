@@ -1,6 +1,5 @@
 package dev.cairn.rpc;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import com.google.protobuf.MessageLite;
 import dev.cairn.admin.diagnosis.ClientTable.Client;
 import dev.cairn.admin.diagnosis.ClientTable.Kind;
@@ -14,6 +13,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**

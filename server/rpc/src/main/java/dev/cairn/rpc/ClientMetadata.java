@@ -63,6 +63,12 @@ public final class ClientMetadata implements ServerInterceptor {
         return unary ? next.startCall(call, metadata) : leaderWatch.start(call, metadata, next);
     }
 
+    /** Whether the call comes from etcd's Go client, as those of {@code etcdctl} do. */
+    static boolean isOfGoClient(Metadata metadata) {
+        return metadata.containsKey(VERSION)
+                && String.valueOf(metadata.get(ClientMeter.USER_AGENT)).contains("grpc-go/");
+    }
+
     /** A series is created at its first call, as in etcd. */
     private Counter counter(Map<String, Counter> byVersion, @Nullable String version, String type) {
         String text = version == null ? UNKNOWN : version;

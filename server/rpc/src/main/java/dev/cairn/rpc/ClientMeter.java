@@ -48,8 +48,7 @@ import org.jspecify.annotations.Nullable;
  * times the other calls anyway, counts those. Thread-safe.
  */
 public final class ClientMeter {
-    private static final Metadata.Key<String> USER_AGENT =
-            Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
+    static final Metadata.Key<String> USER_AGENT = Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
     private static final Context.Key<Client> OF_STREAM = Context.key("dev.cairn.client");
 
     /** The others are refusals of what the client has asked for. etcd's "too many requests" is UNKNOWN. */

@@ -64,18 +64,20 @@ public final class WatchService {
                         ProtoUtils.marshaller(WatchRequest.getDefaultInstance()), Encodings.WATCH_RESPONSES)
                 .build();
         return ServerServiceDefinition.builder(ServiceDefinitions.describe(WatchGrpc.getServiceDescriptor(), watch))
-                .addMethod(watch, ServerCalls.asyncBidiStreamingCall(this::watch))
+                .addMethod(watch, (call, metadata) -> {
+                    boolean dropsReasons = ClientMetadata.isOfGoClient(metadata);
+                    ServerCalls.BidiStreamingMethod<WatchRequest, EncodedResponse> method = observer -> new WatchCall(
+                            (ServerCallStreamObserver<EncodedResponse>) observer, Caller.current(), dropsReasons);
+                    return ServerCalls.asyncBidiStreamingCall(method).startCall(call, metadata);
+                })
                 .build();
-    }
-
-    private StreamObserver<WatchRequest> watch(StreamObserver<EncodedResponse> observer) {
-        return new WatchCall((ServerCallStreamObserver<EncodedResponse>) observer, Caller.current());
     }
 
     /** One client's stream. Confined to the executor of its call. */
     private final class WatchCall implements StreamObserver<WatchRequest>, WatchOutput {
         private final ServerCallStreamObserver<EncodedResponse> call;
         private final Caller caller;
+        private final boolean dropsReasons;
         private final @Nullable CallAudit audit = AuditInterceptor.WATCHES.get();
         private final WatchStream stream;
         private final Grant grant;
@@ -85,7 +87,8 @@ public final class WatchService {
         private boolean requested;
         private boolean ended;
 
-        WatchCall(ServerCallStreamObserver<EncodedResponse> call, Caller caller) {
+        WatchCall(ServerCallStreamObserver<EncodedResponse> call, Caller caller, boolean dropsReasons) {
+            this.dropsReasons = dropsReasons;
             this.call = call;
             this.caller = caller;
             call.disableAutoRequest();
@@ -135,17 +138,20 @@ public final class WatchService {
                 return;
             }
             if (review.lacksLogin()) {
-                release();
-                Calls.refuse(
-                        call,
-                        Status.UNAVAILABLE
-                                .withDescription(EtcdError.LOGIN_ENDED_TEXT)
-                                .asRuntimeException());
+                interrupt(EtcdError.LOGIN_ENDED_TEXT);
+            } else if (dropsReasons && !stream.hasPermitted(review::mayWatch)) {
+                // etcd's Go client shows the reason only if a watcher is refused at its creation. So let it try again.
+                interrupt(EtcdError.PERMISSION_DENIED.message());
             } else {
                 stream.revoke(review::mayWatch, reasonOf(EtcdError.PERMISSION_DENIED));
                 held.shrinkTo(stream.watcherBytes());
                 takeNext();
             }
+        }
+
+        private void interrupt(String reason) {
+            release();
+            Calls.refuse(call, Status.UNAVAILABLE.withDescription(reason).asRuntimeException());
         }
 
         @Override

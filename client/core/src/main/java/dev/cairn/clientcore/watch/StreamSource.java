@@ -22,6 +22,8 @@ public abstract class StreamSource<Q, R, T> implements ItemSource<T>, Exchange.H
     private @Nullable EtcdException failure;
     private boolean opened;
 
+    // The exchange calls its handler only after open().
+    @SuppressWarnings("this-escape")
     protected StreamSource(ClientContext caller, MethodDescriptor<Q, R> method, boolean requiresLeader) {
         exchange = new Exchange<>(caller, method, requiresLeader, this);
     }

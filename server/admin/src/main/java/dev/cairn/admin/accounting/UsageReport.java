@@ -157,7 +157,7 @@ public final class UsageReport implements SpaceScan.Visitor {
     }
 
     @Override
-    public void history(ByteString key, long bytes) {
+    public void history(ByteString key, long revision, long bytes) {
         add(key, group -> group.setHistoryBytes(group.getHistoryBytes() + bytes));
     }
 

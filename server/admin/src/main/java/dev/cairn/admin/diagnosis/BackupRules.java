@@ -24,6 +24,9 @@ final class BackupRules {
     /** A member that has just started may not have taken over from the leader yet. */
     private static final Duration TAKE_OVER = Duration.ofSeconds(30);
 
+    /** NFS may hide a new file from other machines for a minute, and those look every ten seconds. */
+    private static final Duration VISIBLE = Duration.ofSeconds(80);
+
     private BackupRules() {}
 
     static List<Finding.Builder> findings(ClusterReports cluster) {
@@ -38,7 +41,31 @@ final class BackupRules {
                     .forEach(finding -> findings.add(finding.addMembers(member.getId())));
         }
         differentKeys(cluster).ifPresent(findings::add);
+        unshared(cluster).ifPresent(findings::add);
         return findings;
+    }
+
+    /** Without a bucket, a restore needs one directory that has the backups of all writers. */
+    private static Optional<Finding.Builder> unshared(ClusterReports cluster) {
+        Finding.Builder finding = FindingKind.UNSHARED_BACKUPS.finding(
+                Severity.WARNING, "The members do not share their backup directory");
+        for (MemberOverview writer :
+                cluster.membersThat(member -> backups(member).getWriting())) {
+            long newest = backups(writer).getLastSuccessSeconds();
+            if (backups(writer).getUploadWindowSeconds() > 0
+                    || vitals(writer).getTimeMillis() / 1000 - newest < VISIBLE.toSeconds()) {
+                continue;
+            }
+            for (MemberOverview member : cluster.members()) {
+                long seen = backups(member).getNewestSeenSeconds();
+                if (seen != 0 && seen < newest && newest > 0) {
+                    finding.addMembers(member.getId())
+                            .addEvidence(Texts.name(member) + " does not see the newest backup of " + Texts.name(writer)
+                                    + (seen < 0 ? ", nor any other" : ""));
+                }
+            }
+        }
+        return finding.getEvidenceCount() == 0 ? Optional.empty() : Optional.of(finding);
     }
 
     /**

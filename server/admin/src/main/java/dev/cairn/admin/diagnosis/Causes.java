@@ -1,62 +1,118 @@
 package dev.cairn.admin.diagnosis;
 
+import static dev.cairn.admin.diagnosis.FindingKind.DIFFERENT_DATA;
+import static dev.cairn.admin.diagnosis.FindingKind.DIFFERENT_MEMBERSHIPS;
+import static dev.cairn.admin.diagnosis.FindingKind.FAILING_DNS;
+import static dev.cairn.admin.diagnosis.FindingKind.FAST_GROWTH;
+import static dev.cairn.admin.diagnosis.FindingKind.FEW_DESCRIPTORS;
+import static dev.cairn.admin.diagnosis.FindingKind.FREQUENT_LOGINS;
+import static dev.cairn.admin.diagnosis.FindingKind.FULL_QUEUE;
+import static dev.cairn.admin.diagnosis.FindingKind.LARGE_REQUESTS;
+import static dev.cairn.admin.diagnosis.FindingKind.LOST_DIRECTORY;
+import static dev.cairn.admin.diagnosis.FindingKind.LOW_SPACE;
+import static dev.cairn.admin.diagnosis.FindingKind.MEMBER_CUT_OFF;
+import static dev.cairn.admin.diagnosis.FindingKind.MEMBER_DAMAGED;
+import static dev.cairn.admin.diagnosis.FindingKind.MEMBER_STARVED;
+import static dev.cairn.admin.diagnosis.FindingKind.MEMBER_STUCK;
+import static dev.cairn.admin.diagnosis.FindingKind.NETWORK_CUT;
+import static dev.cairn.admin.diagnosis.FindingKind.NOSPACE;
+import static dev.cairn.admin.diagnosis.FindingKind.NO_LEADER;
+import static dev.cairn.admin.diagnosis.FindingKind.PACKET_LOSS;
+import static dev.cairn.admin.diagnosis.FindingKind.REFUSED_CERTIFICATE;
+import static dev.cairn.admin.diagnosis.FindingKind.SLOW_DISK;
+import static dev.cairn.admin.diagnosis.FindingKind.SLOW_NETWORK;
+import static dev.cairn.admin.diagnosis.FindingKind.SPLIT_CLUSTER;
+
 import dev.cairn.proto.cairnpb.Finding;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Relates the findings of all rules: it joins duplicates, and names the likely causes of symptoms. Stateless. */
+/**
+ * Relates the findings of all rules, so that one cause gives one finding, and comes first. A cause takes the evidence
+ * and the severity of its effects. Stateless.
+ */
 final class Causes {
-    private static final int NAMED_MAX = 2;
-
-    /** The kinds that both a measurement and an incident can report. Two such findings for one member are joined. */
+    /** The kinds that several members or rules can report. Such findings about the same members are joined. */
     private static final Set<FindingKind> JOINED =
-            Set.of(FindingKind.FEW_DESCRIPTORS, FindingKind.MEMBER_DAMAGED, FindingKind.MEMBER_STUCK);
+            Set.of(FEW_DESCRIPTORS, MEMBER_DAMAGED, MEMBER_STUCK, LOST_DIRECTORY);
 
     /** What keeps a cluster from having a leader, the most specific first. */
     private static final List<FindingKind> OF_NO_LEADER = List.of(
-            FindingKind.DIFFERENT_DATA,
-            FindingKind.SPLIT_CLUSTER,
-            FindingKind.DIFFERENT_MEMBERSHIPS,
-            FindingKind.FAILING_DNS,
-            FindingKind.REFUSED_CERTIFICATE,
-            FindingKind.NETWORK_CUT,
-            FindingKind.SLOW_DISK,
-            FindingKind.PACKET_LOSS,
-            FindingKind.SLOW_NETWORK,
-            FindingKind.MEMBER_STARVED);
+            DIFFERENT_DATA,
+            SPLIT_CLUSTER,
+            DIFFERENT_MEMBERSHIPS,
+            FAILING_DNS,
+            REFUSED_CERTIFICATE,
+            NETWORK_CUT,
+            SLOW_DISK,
+            PACKET_LOSS,
+            SLOW_NETWORK,
+            MEMBER_STARVED);
 
+    /** What makes requests fail or slow on any member. */
     private static final List<FindingKind> OF_FAILURES = List.of(
-            FindingKind.CORRUPT,
-            FindingKind.NOSPACE,
-            FindingKind.NO_LEADER,
-            FindingKind.NETWORK_CUT,
-            FindingKind.SLOW_DISK,
-            FindingKind.FREQUENT_LOGINS,
-            FindingKind.LARGE_REQUESTS,
-            FindingKind.PACKET_LOSS,
-            FindingKind.SLOW_NETWORK,
-            FindingKind.MEMBER_STARVED);
+            NO_LEADER,
+            NETWORK_CUT,
+            SLOW_DISK,
+            FREQUENT_LOGINS,
+            LARGE_REQUESTS,
+            PACKET_LOSS,
+            SLOW_NETWORK,
+            MEMBER_STARVED);
 
-    /** The causes that explain failing requests only on the same member. */
-    private static final List<FindingKind> OF_OWN_FAILURES =
-            List.of(FindingKind.MEMBER_STUCK, FindingKind.MEMBER_CUT_OFF, FindingKind.FULL_QUEUE);
+    /** The most severe first, and causes before their effects. */
+    static final Comparator<Finding> ORDER = Comparator.comparing(Finding::getSeverity, Comparator.reverseOrder())
+            .thenComparingInt(Causes::rank);
 
     private Causes() {}
 
     /** @param sorted the most severe first */
     static List<Finding> related(List<Finding> sorted) {
-        List<Finding> findings = joined(sorted);
-        return findings.stream().map(finding -> explained(finding, findings)).toList();
+        List<Finding.Builder> findings = joined(sorted);
+        // Effects come after their causes in the enum, so this passes a chain of them on to its first cause.
+        List<Finding.Builder> effectsFirst = findings.stream()
+                .sorted(Comparator.comparing(FindingKind::of, Comparator.reverseOrder()))
+                .toList();
+        for (Finding.Builder effect : effectsFirst) {
+            if (FindingKind.of(effect) != NO_LEADER) {
+                causesOf(effect, findings).findFirst().ifPresent(cause -> {
+                    absorb(cause, effect);
+                    findings.remove(effect);
+                });
+            }
+        }
+
+        // A missing leader stays a finding of its own, because it has the state of the quorum.
+        findings.stream()
+                .filter(each -> FindingKind.of(each) == NO_LEADER)
+                .forEach(effect -> causesOf(effect, findings).forEach(cause -> {
+                    effect.addEvidence("likely cause: " + cause.getSummary());
+                    cause.setSeverity(effect.getSeverity());
+                }));
+        return findings.stream().map(Finding.Builder::build).sorted(ORDER).toList();
     }
 
-    private static List<Finding> joined(List<Finding> sorted) {
+    /** A missing leader follows all that can cause it. A kind of a later release comes first. */
+    private static int rank(Finding finding) {
+        return Arrays.stream(FindingKind.values())
+                .filter(kind -> kind.text().equals(finding.getKind()))
+                .mapToInt(kind -> OF_NO_LEADER.contains(kind) && finding.getSeverity() == Finding.Severity.CRITICAL
+                        ? Math.min(2 * kind.ordinal(), 2 * NO_LEADER.ordinal() - 1)
+                        : 2 * kind.ordinal())
+                .findAny()
+                .orElse(-1);
+    }
+
+    private static List<Finding.Builder> joined(List<Finding> sorted) {
         List<Finding.Builder> joined = new ArrayList<>();
         for (Finding finding : sorted) {
             joined.stream()
-                    .filter(earlier -> JOINED.contains(kind(finding))
+                    .filter(earlier -> JOINED.contains(FindingKind.of(finding))
                             && earlier.getKind().equals(finding.getKind())
                             && earlier.getMembersList().equals(finding.getMembersList()))
                     .findAny()
@@ -64,44 +120,49 @@ final class Causes {
                             earlier -> earlier.addAllEvidence(finding.getEvidenceList()),
                             () -> joined.add(finding.toBuilder()));
         }
-        return joined.stream().map(Finding.Builder::build).toList();
+        return joined;
     }
 
-    /**
-     * Adds the likely causes to a symptom. A critical symptom is listed before its less severe causes, so it must point
-     * to them.
-     */
-    private static Finding explained(Finding finding, List<Finding> all) {
-        List<Finding> own = all.stream()
-                .filter(each -> each.getMembersList().equals(finding.getMembersList()))
+    /** The findings of the most specific kind that explains the effect. A notice explains only a missing leader. */
+    private static Stream<Finding.Builder> causesOf(Finding.Builder effect, List<Finding.Builder> findings) {
+        List<Finding.Builder> all = findings.stream()
+                .filter(each -> each.getSeverity() != Finding.Severity.NOTICE)
                 .toList();
-        Stream<Finding> causes = switch (kind(finding)) {
-            case NO_LEADER -> ofKinds(OF_NO_LEADER, all);
-            case FAILING_REQUESTS -> Stream.concat(ofKinds(OF_FAILURES, all), ofKinds(OF_OWN_FAILURES, own));
-            case MEMBER_STUCK -> ofKinds(List.of(FindingKind.SLOW_DISK), own);
-            case NETWORK_CUT, MEMBER_CUT_OFF ->
-                ofKinds(List.of(FindingKind.DIFFERENT_DATA, FindingKind.FAILING_DNS), all)
-                        .filter(cause -> finding.getMembersList().containsAll(cause.getMembersList()));
+        List<Finding.Builder> own = all.stream()
+                .filter(each -> !Collections.disjoint(each.getMembersList(), effect.getMembersList()))
+                .toList();
+        return switch (FindingKind.of(effect)) {
+            case NO_LEADER -> ofKinds(OF_NO_LEADER, findings);
+            case FAILING_REQUESTS, SLOW_REQUESTS ->
+                Stream.concat(
+                        ofKinds(List.of(MEMBER_STUCK, MEMBER_CUT_OFF, FULL_QUEUE), own), ofKinds(OF_FAILURES, all));
+            case MEMBER_DOWN -> ofKinds(List.of(LOST_DIRECTORY), own);
+            case MEMBER_STUCK -> ofKinds(List.of(SLOW_DISK), own);
+            case MEMBER_BEHIND -> ofKinds(List.of(NETWORK_CUT, SLOW_DISK, MEMBER_STUCK), own);
+            case NETWORK_CUT -> ofKinds(List.of(DIFFERENT_DATA, FAILING_DNS, LOST_DIRECTORY), own);
+            case MEMBER_CUT_OFF ->
+                ofKinds(List.of(DIFFERENT_DATA, FAILING_DNS, REFUSED_CERTIFICATE, LOST_DIRECTORY, NETWORK_CUT), own);
+            case NO_COMPACTION -> ofKinds(List.of(NOSPACE, LOW_SPACE, FAST_GROWTH), all);
             default -> Stream.empty();
         };
-        Finding.Builder explained = finding.toBuilder();
-        causes.limit(NAMED_MAX).forEach(cause -> explained.addEvidence("likely cause: " + cause.getSummary()));
-        return explained.build();
+    }
+
+    private static void absorb(Finding.Builder cause, Finding.Builder effect) {
+        cause.setSeverity(Collections.max(List.of(cause.getSeverity(), effect.getSeverity())))
+                .addEvidence("effect: " + effect.getSummary() + ": " + effect.getEvidence(0));
+        effect.getEvidenceList().stream()
+                .filter(line -> line.startsWith("effect: "))
+                .forEach(cause::addEvidence);
     }
 
     /** The findings of the first kind in the list that has any. */
-    private static Stream<Finding> ofKinds(List<FindingKind> kinds, List<Finding> all) {
+    private static Stream<Finding.Builder> ofKinds(List<FindingKind> kinds, List<Finding.Builder> all) {
         return kinds.stream()
-                .map(kind -> all.stream().filter(each -> kind(each) == kind).toList())
+                .map(kind -> all.stream()
+                        .filter(each -> FindingKind.of(each) == kind)
+                        .toList())
                 .filter(found -> !found.isEmpty())
                 .limit(1)
                 .flatMap(List::stream);
-    }
-
-    private static FindingKind kind(Finding finding) {
-        return Arrays.stream(FindingKind.values())
-                .filter(kind -> kind.text().equals(finding.getKind()))
-                .findAny()
-                .orElseThrow();
     }
 }

@@ -204,6 +204,10 @@ final class ClusterReports {
         return Texts.name(id, member(id).map(MemberOverview::getName).orElse(""));
     }
 
+    MemberOverview asker() {
+        return member(asker).orElse(MemberOverview.getDefaultInstance());
+    }
+
     String askerName() {
         return name(asker);
     }

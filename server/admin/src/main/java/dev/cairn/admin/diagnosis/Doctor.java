@@ -1,5 +1,6 @@
 package dev.cairn.admin.diagnosis;
 
+import dev.cairn.incident.Incident;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.proto.cairnpb.CertificateExpiry;
 import dev.cairn.proto.cairnpb.Diagnosis;
@@ -13,8 +14,6 @@ import dev.cairn.proto.cairnpb.Tally;
 import dev.cairn.proto.cairnpb.UsageResponse;
 import dev.cairn.proto.cairnpb.Vitals;
 import dev.cairn.proto.cairnpb.Window;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -25,9 +24,6 @@ public final class Doctor {
             .setVitals(true)
             .setClients(ClientRules.NAMED_MAX)
             .build();
-
-    private static final List<String> KINDS =
-            Arrays.stream(FindingKind.values()).map(FindingKind::text).toList();
 
     private Doctor() {}
 
@@ -105,13 +101,15 @@ public final class Doctor {
                                 .toList())
                         .build())
                 .distinct()
-                .sorted(Comparator.comparing(Finding::getSeverity, Comparator.reverseOrder())
-                        .thenComparing(finding -> KINDS.indexOf(finding.getKind())))
+                .sorted(Causes.ORDER)
                 .toList();
     }
 
     private static void hideDetails(Vitals.Builder vitals, Detail detail) {
-        vitals.getIncidentsBuilderList().forEach(Tally.Builder::clearDetail);
+        vitals.getIncidentsBuilderList().stream()
+                // That detail is the ID of a member, which every caller sees.
+                .filter(incident -> !incident.getText().equals(Incident.PEER_DIRECTORY_DIFFERS.name()))
+                .forEach(Tally.Builder::clearDetail);
         for (Window.Builder window : vitals.getWindowsBuilderList()) {
             window.getFailuresBuilderList().forEach(Tally.Builder::clearDetail);
             window.getRejectionsBuilderList().forEach(Tally.Builder::clearDetail);

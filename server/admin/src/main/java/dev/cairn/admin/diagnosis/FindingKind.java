@@ -2,6 +2,7 @@ package dev.cairn.admin.diagnosis;
 
 import dev.cairn.member.stop.Runbook;
 import dev.cairn.proto.cairnpb.Finding;
+import dev.cairn.proto.cairnpb.FindingOrBuilder;
 import java.util.Locale;
 
 /** All that a diagnosis can find, with its meaning and what to do about it. Causes come before their effects. */
@@ -113,6 +114,10 @@ public enum FindingKind {
             "Warning: a member cannot reach another one that runs.",
             Runbook.MEMBER_DOWN,
             "Check firewalls, routes, DNS records, peer URLs and certificates between the two."),
+    LOST_DIRECTORY(
+            "Warning: a member starts with an empty or restored data directory, which its peers refuse.",
+            Runbook.REPLACE_A_MEMBER,
+            "Mount its volume and start it. If the data is lost, replace the member."),
     MEMBER_DOWN(
             "Warning: connections to a member fail and no member hears from it, or it has never started.",
             Runbook.MEMBER_DOWN,
@@ -134,6 +139,11 @@ public enum FindingKind {
             "Warning: a repair has removed a member, which does not vote yet.",
             Runbook.DAMAGED_MEMBER,
             "Stop no other member until it votes again. If that takes long, read its log."),
+    UNPROMOTED_LEARNER(
+            "Warning: a learner that is no replica has caught up, and the cluster would tolerate more failures with its"
+                    + " vote.",
+            Runbook.REPLACE_A_MEMBER,
+            "Promote it with etcdutl member promote, or start it with --replica if it is not to vote."),
     DIFFERENT_SETTINGS(
             "Warning: the members differ in a setting that they must share. Notice: the difference does no harm.",
             Runbook.ROLLING_UPGRADE,
@@ -189,11 +199,11 @@ public enum FindingKind {
     FAILING_REQUESTS(
             "Warning: some calls or many proposals have failed in the last minute. Critical: many calls have failed.",
             Runbook.HEAVY_CLIENTS,
-            "Other findings may have the cause. If not, read the member's log."),
+            "The doctor has found no cause. Read the member's log."),
     SLOW_REQUESTS(
             "Warning: the median or the 99th percentile of the latency is high.",
             Runbook.HEAVY_CLIENTS,
-            "Other findings may have the cause. If not, the lines 'request stats' in its log name the requests."),
+            "The doctor has found no cause. The lines 'request stats' in the member's log name the requests."),
     REJECTED_REQUESTS(
             "Notice: many calls end with a client error. Warning: they ask for future"
                     + " revisions, or go to a learner.",
@@ -228,6 +238,11 @@ public enum FindingKind {
     LOW_SPACE(
             "Warning: a store uses 80 % of --quota-backend-bytes.",
             Runbook.NOSPACE, "Compact, delete what is not needed, or raise --quota-backend-bytes."),
+    HISTORY_CUT(
+            "Warning: within the last hour, --auto-compaction-early has removed history to stay below the quota.",
+            Runbook.NOSPACE,
+            "Writes go on, but watchers and undo reach back less far. Raise --quota-backend-bytes, lower"
+                    + " --auto-compaction-retention, or stop the client that rewrites large values."),
     FAST_GROWTH(
             "Warning: at its present pace, a store will reach its quota within hours.",
             Runbook.NOSPACE,
@@ -241,6 +256,11 @@ public enum FindingKind {
                     + " or a member could not write them, or lacks the right key.",
             Runbook.STALE_BACKUPS,
             "The member's log says why backups fail. Take a snapshot by hand meanwhile."),
+    UNSHARED_BACKUPS(
+            "Warning: there is no bucket, and a member's --backup-dir lacks the backups of the member that writes them.",
+            Runbook.STALE_BACKUPS,
+            "Mount the same volume on all members, or add --backup-url. Until then each directory has only a part of"
+                    + " the backups."),
     FORKED_BACKUPS(
             "Warning: the directory or bucket also has the backups of a clone, or of the cluster before a restore.",
             Runbook.FORKED_BACKUPS,
@@ -283,6 +303,11 @@ public enum FindingKind {
     /** The name in a {@link Finding}. */
     String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** @throws IllegalArgumentException for a kind of a later release */
+    static FindingKind of(FindingOrBuilder finding) {
+        return valueOf(finding.getKind().toUpperCase(Locale.ROOT).replace('-', '_'));
     }
 
     /** When the finding appears with which severity, for the manual. The rules have the exact thresholds. */

@@ -1,6 +1,7 @@
 package dev.cairn.admin.diagnosis;
 
 import dev.cairn.incident.Incident;
+import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
 import dev.cairn.proto.cairnpb.MemberOverview;
@@ -45,7 +46,7 @@ final class IncidentRules {
             case CALL_FOR_OTHER_MEMBER -> warning(3, FindingKind.FOREIGN_PEER, "A peer mistakes %s for another");
             case CALL_FROM_OTHER_CLUSTER ->
                 warning(3, FindingKind.FOREIGN_PEER, "Another cluster calls %s and takes it for its own member");
-            case PEER_DIRECTORY_DIFFERS -> warning(1, FindingKind.FOREIGN_PEER, "A peer with other data calls %s");
+            case PEER_DIRECTORY_DIFFERS -> warning(1, FindingKind.LOST_DIRECTORY, "Member %s has lost its data");
             case OWN_DIRECTORY_DIFFERS ->
                 critical(
                         FindingKind.OTHER_FOUNDING,
@@ -72,10 +73,26 @@ final class IncidentRules {
                         .filter(incident -> incident.name().equals(seen.getText()))
                         .map(IncidentRules::ruleOf)
                         .filter(rule -> seen.getCount() >= rule.least() && !isOfRepair(rule, member))
-                        .forEach(rule -> findings.add(finding(rule, member, seen)));
+                        .flatMap(rule -> rule.kind() == FindingKind.LOST_DIRECTORY
+                                ? aboutCaller(cluster, rule, member, seen)
+                                : Stream.of(finding(rule, member, seen)))
+                        .forEach(findings::add);
             }
         }
         return findings;
+    }
+
+    /** The finding ends when the caller has been replaced, or has returned with its data. */
+    private static Stream<Finding.Builder> aboutCaller(
+            ClusterReports cluster, Rule rule, MemberOverview witness, Tally seen) {
+        return cluster.members().stream()
+                .filter(caller -> seen.getDetail().equals("peer " + MemberIdentity.hex(caller.getId())))
+                .filter(caller -> ClusterReports.vitals(caller).getLeader() == 0 && !caller.getRepairing())
+                .map(caller -> rule.kind()
+                        .finding(rule.severity(), rule.summary().replace("%s", Texts.name(caller)))
+                        .addMembers(caller.getId())
+                        .addEvidence(
+                                Texts.name(witness) + " refuses it, because its data directory is new or restored"));
     }
 
     /** During a repair, messages from and to the removed member ID are expected. */

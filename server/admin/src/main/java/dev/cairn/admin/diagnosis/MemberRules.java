@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ final class MemberRules {
                     .flatMap(Optional::stream)
                     .forEach(finding -> findings.add(finding.addMembers(member.getId())));
         }
+        unpromoted(cluster).ifPresent(findings::add);
         long elections = cluster.membersThat(member -> !member.getLearner()).stream()
                 .mapToLong(
                         member -> vitals(member).getElections() - vitals(member).getHandOvers())
@@ -56,6 +58,29 @@ final class MemberRules {
                     .addEvidence("the term is now " + cluster.highest(Vitals::getTerm)));
         }
         return findings;
+    }
+
+    /** A learner that runs etcd cannot be a replica. */
+    private static Optional<Finding.Builder> unpromoted(ClusterReports cluster) {
+        int voters = cluster.membersThat(member -> !member.getLearner()).size();
+        List<MemberOverview> waiting = cluster.membersThat(member -> member.getLearner()
+                && (member.hasReport()
+                        ? member.getState() == MemberOverview.State.HEALTHY
+                                && vitals(member).getMayVote()
+                        : ClusterReports.responds(member)));
+        if (tolerated(voters + waiting.size()) <= tolerated(voters)) {
+            return Optional.empty();
+        }
+        String names = waiting.stream().map(Texts::name).collect(Collectors.joining(", "));
+        return Optional.of(FindingKind.UNPROMOTED_LEARNER
+                .finding(Severity.WARNING, "Member " + names + " does not vote yet")
+                .addAllMembers(waiting.stream().map(MemberOverview::getId).toList())
+                .addEvidence(voters + " voters tolerate " + tolerated(voters) + " failures, and "
+                        + (voters + waiting.size()) + " would tolerate " + tolerated(voters + waiting.size())));
+    }
+
+    private static int tolerated(int voters) {
+        return (voters - 1) / 2;
     }
 
     private static Finding.Builder noLeader(ClusterReports cluster) {
@@ -103,13 +128,7 @@ final class MemberRules {
                 FindingKind.MEMBER_DOWN
                         .finding(Severity.WARNING, name + " was added, but has never started")
                         .addEvidence(silence(cluster, member));
-            case STUCK ->
-                FindingKind.MEMBER_STUCK
-                        .finding(Severity.WARNING, name + " is stuck")
-                        .addEvidence(
-                                member.getTimedOut()
-                                        ? silence(cluster, member) + "; it is frozen, overloaded, starting or cut off"
-                                        : vitals(member).getStall());
+            case STUCK -> stuck(cluster, member, name);
             case BEHIND ->
                 FindingKind.MEMBER_BEHIND
                         .finding(Severity.WARNING, name + " is behind")
@@ -126,10 +145,33 @@ final class MemberRules {
             finding.addEvidence("likely cause: the DNS lookup of its host is slow")
                     .setAdvice(NameRules.DNS_FIRST);
         }
-        if (finding != null && !member.getLearner() && cluster.leader() != 0 && spareVoters(cluster) == 0) {
+        if (finding != null
+                && finding.getSeverity() != Severity.NOTICE
+                && !member.getLearner()
+                && cluster.leader() != 0
+                && spareVoters(cluster) == 0) {
             finding.addEvidence("the cluster loses its quorum if one more voter fails");
         }
         return Optional.ofNullable(finding);
+    }
+
+    /** A late report proves nothing while the member answers probes, or while the asker itself is short of CPU. */
+    private static Finding.Builder stuck(ClusterReports cluster, MemberOverview member, String name) {
+        if (!member.getTimedOut()) {
+            return FindingKind.MEMBER_STUCK
+                    .finding(Severity.WARNING, name + " is stuck")
+                    .addEvidence(vitals(member).getStall());
+        }
+        boolean isHeard = cluster.linksTo(member)
+                .anyMatch(link -> link.getActive() && (link.getReached() || ResourceRules.isStarved(cluster.asker())));
+        return isHeard
+                ? FindingKind.MEMBER_STUCK
+                        .finding(Severity.NOTICE, name + " was late with its report")
+                        .addEvidence(silence(cluster, member) + ", but its peers hear from it")
+                        .setAdvice("Ask again. If this recurs, check the CPUs of both members.")
+                : FindingKind.MEMBER_STUCK
+                        .finding(Severity.WARNING, name + " is stuck")
+                        .addEvidence(silence(cluster, member) + "; it is frozen, overloaded, starting or cut off");
     }
 
     /** The finding for a member that knows no leader while others do. */

@@ -300,6 +300,7 @@ public final class SelfObserver {
         Set<String> full = new TreeSet<>(fullQueues.oldest());
         fullQueues.all().forEach(full::retainAll);
         vitals.setInstance(instance)
+                .setMayVote(replication.replica() == null)
                 .addAllWindows(windows.report())
                 .setHandOvers(handOvers.getAsLong() - earlierHandOvers.oldest())
                 .setScrubDamaged(metrics.scrub.damaged.value() > 0)

@@ -33,6 +33,7 @@ enum SharedSetting {
     AUTH_TOKEN(config -> "", "a token of one member is refused by another"),
 
     // A difference in these is only a notice.
+    AUTO_COMPACTION_EARLY(ServerConfig::autoCompactionEarly, ""),
     AUTO_REPAIR(ServerConfig::autoRepair, ""),
     BCRYPT_COST(ServerConfig::bcryptCost, ""),
     SNAPSHOT_COUNT(ServerConfig::snapshotCount, ""),

@@ -57,12 +57,13 @@ final class SpaceRules {
         List<Long> full = alarms(cluster.newest(), AlarmType.NOSPACE);
         MemberOverview fullest = Collections.max(cluster.members(), Comparator.comparingDouble(SpaceRules::usedShare));
         if (!full.isEmpty()) {
-            findings.add(alarm(cluster, FindingKind.NOSPACE, "NOSPACE alarm: writes are refused", full)
-                    .addEvidence(quotaUse(fullest))
-                    .addAllEvidence(fillers(cluster, usage)));
+            findings.add(
+                    alarm(cluster, FindingKind.NOSPACE, "NOSPACE alarm: writes are refused" + filledBy(usage), full)
+                            .addEvidence(quotaUse(fullest))
+                            .addAllEvidence(fillers(cluster, usage)));
         } else if (usedShare(fullest) >= LOW_SPACE_SHARE) {
             findings.add(FindingKind.LOW_SPACE
-                    .finding(Severity.WARNING, "The store is nearly full")
+                    .finding(Severity.WARNING, "The store is nearly full" + filledBy(usage))
                     .addEvidence(quotaUse(fullest))
                     .addAllEvidence(fillers(cluster, usage)));
         } else {
@@ -86,6 +87,13 @@ final class SpaceRules {
         }
         for (MemberOverview member : cluster.membersThat(each -> isDiskLow(vitals(each)))) {
             findings.add(fullDisk(member).addAllEvidence(fillers(cluster, usage)));
+        }
+        for (MemberOverview member : cluster.membersThat(each -> vitals(each).getEarlyCompaction() > 0)) {
+            findings.add(FindingKind.HISTORY_CUT
+                    .finding(Severity.WARNING, "The history does not fit the quota")
+                    .addEvidence(Texts.name(member) + " has compacted up to revision "
+                            + vitals(member).getEarlyCompaction() + " sooner than the retention asks")
+                    .addEvidence(quotaUse(fullest)));
         }
         noCompaction(cluster, fullest).ifPresent(findings::add);
         return findings;
@@ -149,8 +157,20 @@ final class SpaceRules {
                 : Texts.name(member) + " uses " + Texts.share(report.getDbBytesInUse(), report.getDbQuotaBytes());
     }
 
+    private static String filledBy(UsageResponse usage) {
+        return usage.getTotal().getHistoryBytes() > usage.getTotal().getBytes()
+                ? "; history takes most of the space"
+                : "";
+    }
+
     private static List<String> fillers(ClusterReports cluster, UsageResponse usage) {
         List<String> facts = new ArrayList<>();
+        Vitals vitals = compactor(cluster);
+        if (usage.getGroupsCount() == 0 && vitals.getRevision() > 0) {
+            // The scan is for root only, and may take longer than a diagnosis waits.
+            facts.add("it holds the history of " + (vitals.getRevision() - vitals.getCompactRevision())
+                    + " revisions; etcdutl top shows how much space that takes");
+        }
         long surplus = 0;
         for (var group : usage.getGroupsList()) {
             facts.add((group.getPrefix().isEmpty() ? "(no separator)" : KeyText.of(group.getPrefix())) + ": "
@@ -160,7 +180,6 @@ final class SpaceRules {
             surplus += group.getHistoryBytes() - group.getBytes();
         }
         if (surplus > 0) {
-            Vitals vitals = compactor(cluster);
             facts.add("most of that is history, which only a compaction removes"
                     + (vitals.getCompactRevision() == 0 ? "; there has never been one" : "")
                     + (vitals.getAutoCompaction() ? "" : "; --auto-compaction-retention is not set"));

@@ -51,6 +51,9 @@ final class SymptomRules {
     private static final Set<String> SUSPECT_REJECTIONS =
             Set.of(EtcdError.FUTURE_REVISION.message(), EtcdError.NOT_SUPPORTED_FOR_LEARNER.message());
 
+    /** An alarm has its own finding, and its refusals say nothing about disks, CPUs or clients. */
+    private static final Set<String> OF_ALARMS = Set.of(EtcdError.NO_SPACE.message(), EtcdError.CORRUPT.message());
+
     private SymptomRules() {}
 
     /** Whether calls fail or are slow on any member. */
@@ -87,6 +90,7 @@ final class SymptomRules {
         }
         Window minute = window(member, Windows.MINUTE_SECONDS);
         return minute.getFailedProposals() < FAILED_PROPOSALS_MIN
+                        || vitals(member).getAlarmsCount() > 0
                 ? Optional.empty()
                 : Optional.of(FindingKind.FAILING_REQUESTS
                         .finding(Severity.WARNING, summary)
@@ -94,7 +98,10 @@ final class SymptomRules {
     }
 
     private static Optional<Finding.Builder> failingCalls(Window window, String summary) {
-        long failed = sum(window.getFailuresList());
+        List<Tally> failures = window.getFailuresList().stream()
+                .filter(tally -> !OF_ALARMS.contains(tally.getText()))
+                .toList();
+        long failed = sum(failures);
         if (failed < FAILURES_MIN || 100 * failed < calls(window)) {
             return Optional.empty();
         }
@@ -102,7 +109,7 @@ final class SymptomRules {
         return Optional.of(FindingKind.FAILING_REQUESTS
                 .finding(many ? Severity.CRITICAL : Severity.WARNING, summary)
                 .addEvidence(failed + " of " + calls(window) + " calls failed" + during(window))
-                .addAllEvidence(lines(window.getFailuresList())));
+                .addAllEvidence(lines(failures)));
     }
 
     private static Optional<Finding.Builder> slow(MemberOverview member) {
@@ -178,6 +185,7 @@ final class SymptomRules {
                 || failing(member).isPresent();
         List<String> evidence = vitals(member).getFailingClientsList().stream()
                 .filter(client -> !(client.getOfOutage() && outageIsReported))
+                .filter(client -> !OF_ALARMS.contains(client.getFailures().getText()))
                 .map(client -> (client.getClient().isEmpty() ? "a client" : client.getClient()) + " got "
                         + Texts.tally(client.getFailures()) + " in " + client.getCalls() + " calls of "
                         + client.getMethod())

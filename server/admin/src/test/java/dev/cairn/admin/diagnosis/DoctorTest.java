@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -169,7 +170,7 @@ class DoctorTest {
         vitals(1).setLeader(0);
         vitals(3).setLeader(0);
         silence(2).setTimedOut(true);
-        assertThat(kinds()).containsExactly("no-leader", "failing-dns", "member-stuck");
+        assertThat(kinds()).containsExactly("failing-dns", "no-leader", "member-stuck");
         assertThat(DiagnosisText.of(diagnose(Detail.ROOT)))
                 .contains("likely cause: DNS lookups are slow on member1", "Mend DNS first")
                 .doesNotContain("Check its log, disk");
@@ -558,10 +559,10 @@ class DoctorTest {
     void shouldExplainFailuresByTheStateOfTheirOwnMember() {
         minute(2).addFailuresBuilder().setCount(500);
         vitals(3).setLeader(0);
-        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).doesNotContain("likely cause");
+ assertThat(kinds()).containsExactly("failing-requests", "member-cut-off");
         vitals(2).setLeader(0);
         assertThat(diagnose(Detail.ROOT).getFindings(0).getEvidenceList())
-                .contains("likely cause: Member member2 has no contact with the leader");
+                .contains("effect: Requests fail on member2: 500 of 500 calls failed in the last 60 s");
     }
 
     @Test
@@ -659,10 +660,9 @@ class DoctorTest {
         assertThat(kinds()).isEmpty();
         slow(window.getWritesBuilder());
         assertThat(kinds())
-                .containsExactly("frequent-logins", "large-requests", "large-requests", "packet-loss", "slow-requests");
+                .containsExactly("frequent-logins", "large-requests", "large-requests", "packet-loss");
         window.addFailuresBuilder().setCount(500);
-        assertThat(diagnose(Detail.ROOT).getFindings(0).getEvidenceList())
-                .contains("likely cause: Clients of member1 log in again and again");
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).startsWith("CRITICAL: Clients of member1 log in again and again");
     }
 
     @Test
@@ -670,9 +670,9 @@ class DoctorTest {
         rows.forEach(row -> row.getReportBuilder().getVitalsBuilder().setLeader(0));
         vitals(2).setLogBusyMillis(6000).setStall("etcd-log has made no progress for 6s");
         vitals(2).addIncidentsBuilder().setText(Incident.LEADER_STALLED.name()).setCount(1);
-        assertThat(kinds()).containsExactly("no-leader", "slow-disk", "member-stuck");
+        assertThat(kinds()).containsExactly("slow-disk", "no-leader");
         assertThat(DiagnosisText.of(diagnose(Detail.ROOT)))
-                .containsSubsequence("likely cause: The disk of member2", "No recovery is needed", "disk for 6 s")
+                .containsSubsequence("disk for 6 s", "likely cause: The disk of member2", "No recovery is needed")
                 .doesNotContain("#lost-quorum");
     }
 
@@ -806,46 +806,46 @@ class DoctorTest {
                         "etcdDatabaseHighFragmentationRatio",
                         "fragmented",
                         () -> report(2).setDbBytes(300_000_000)),
-                new Fault("cairnQueueNearlyFull", "full-queue", () -> vitals(2).addFullQueues("leases")),
+                new Fault("cairnFinding", "full-queue", () -> vitals(2).addFullQueues("leases")),
                 new Fault(
-                        "cairnMemberDamaged", "member-damaged", () -> vitals(2).setScrubDamaged(true)),
+                        "cairnFinding", "member-damaged", () -> vitals(2).setScrubDamaged(true)),
                 new Fault(
-                        "cairnMembersDiffer",
+                        "cairnFinding",
                         "different-data",
                         () -> data(1, 2, 80, 20).setDiffersIndex(52)),
-                new Fault("cairnScrubFailing", "member-damaged", () -> vitals(2).setScrubFailing(true)),
-                new Fault("cairnRepairStuck", "member-repairing", () -> row(2).setRepairing(true)),
-                new Fault("cairnBackupFailing", "stale-backups", () -> {
+                new Fault("cairnFinding", "member-damaged", () -> vitals(2).setScrubFailing(true)),
+                new Fault("cairnFinding", "member-repairing", () -> row(2).setRepairing(true)),
+                new Fault("cairnFinding", "stale-backups", () -> {
                     report(1).getBackupsBuilder().setIntervalSeconds(3600);
                     report(2).getBackupsBuilder().setUploadFailing(true);
                 }),
                 new Fault(
-                        "cairnBackupUploadLate",
+                        "cairnFinding",
                         "stale-backups",
                         () -> report(1)
                                 .getBackupsBuilder()
                                 .setUploadWindowSeconds(60)
                                 .setUploadAgeSeconds(421)),
                 new Fault(
-                        "cairnBackupStale",
+                        "cairnFinding",
                         "stale-backups",
                         () -> report(1)
                                 .getBackupsBuilder()
                                 .setIntervalSeconds(3600)
                                 .setLastSuccessSeconds(1)),
                 new Fault(
-                        "cairnBackupNoWriter",
+                        "cairnFinding",
                         "stale-backups",
                         () -> report(2).getBackupsBuilder().setIntervalSeconds(3600)),
                 new Fault(
-                        "cairnBackupForked",
+                        "cairnFinding",
                         "forked-backups",
                         () -> report(1).getBackupsBuilder().setFork("/backups: a fork")),
                 new Fault(
-                        "cairnBackupGap",
+                        "cairnFinding",
                         "backup-gap",
                         () -> report(1).getBackupsBuilder().setGap("revisions 5 to 9")),
-                new Fault("cairnAuditFailing", "failing-audit", () -> vitals(2).setAuditFailing(true)));
+                new Fault("cairnFinding", "failing-audit", () -> vitals(2).setAuditFailing(true)));
         String rules = Files.readString(Path.of("../../deploy/prometheus/etcd-rules.yml"));
         assertThat(Pattern.compile("- alert: (\\w+)").matcher(rules).results().map(alert -> alert.group(1)))
                 .hasSameElementsAs(faults.stream().map(Fault::alert).toList());
@@ -957,11 +957,66 @@ class DoctorTest {
                 .setCount(3)
                 .setDetail("/secret");
         assertThat(kinds()).isEmpty();
-        for (Incident incident : Incident.values()) {
+        for (Incident incident : EnumSet.complementOf(EnumSet.of(Incident.PEER_DIRECTORY_DIFFERS))) {
             seen.setText(incident.name());
             assertThat(diagnose(Detail.PUBLIC).getFindingsList()).hasSize(1);
             assertThat(diagnose(Detail.USER).toString()).doesNotContain("/secret");
         }
+    }
+
+    @Test
+    void shouldNameAMemberThatHasLostItsDiskUntilItIsBack() {
+        for (int witness : new int[] {1, 3}) {
+            vitals(witness).addIncidentsBuilder().setText(Incident.PEER_DIRECTORY_DIFFERS.name()).setCount(1).setDetail("peer 2");
+        }
+        assertThat(kinds()).isEmpty();
+        silence(2);
+        assertThat(only("lost-directory", Severity.WARNING)).contains("member2 has lost its data", "Mount its volume");
+        assertThat(diagnose(Detail.PUBLIC).getFindings(0).getKind()).isEqualTo("lost-directory");
+    }
+
+    @Test
+    void shouldBlameOnlyTheHistoryForAFullStoreOnABusyMachine() {
+        usage.getTotalBuilder().setBytes(10).setHistoryBytes(990);
+        for (int id = 1; id <= 3; id++) {
+            vitals(id).setProcessorWaitPercent(900).setRevision(5000).addAlarmsBuilder().setType("NOSPACE").setMember(1);
+            report(id).setDbBytesInUse(100_000_000);
+            minute(id).setFailedProposals(500).addFailuresBuilder().setText(EtcdError.NO_SPACE.message()).setCount(500);
+        }
+        assertThat(only("nospace", Severity.CRITICAL)).contains("history takes most of the space");
+    }
+
+    @Test
+    void shouldNotAdviseToRestartAMemberThatItsPeersHear() {
+        silence(2).setTimedOut(true);
+        PeerLink.Builder link = link(1, 2).setActive(true);
+        only("member-stuck", Severity.WARNING);
+        vitals(1).setProcessorWaitPercent(900);
+        assertThat(only("member-stuck", Severity.NOTICE)).doesNotContain("Restart");
+        link.setActive(false);
+        only("member-stuck", Severity.WARNING);
+    }
+
+    @Test
+    void shouldAskForAPromotionOnlyIfTheVoteWouldCount() {
+        row(3).setLearner(true);
+        assertThat(kinds()).as("a replica").isEmpty();
+        vitals(3).setMayVote(true);
+        assertThat(only("unpromoted-learner", Severity.WARNING)).contains("2 voters tolerate 0");
+        rows.add(healthy(4));
+        assertThat(kinds()).isEmpty();
+    }
+
+    @Test
+    void shouldNoticeABackupVolumeThatOneMemberHasNotMounted() {
+        report(1).getBackupsBuilder().setWriting(true).setLastSuccessSeconds(NOW_SECONDS - 10);
+        report(2).getBackupsBuilder().setNewestSeenSeconds(-1);
+        report(3).getBackupsBuilder().setNewestSeenSeconds(NOW_SECONDS - 100);
+        assertThat(kinds()).as("the newest backup may not be visible yet").isEmpty();
+        report(1).getBackupsBuilder().setLastSuccessSeconds(NOW_SECONDS - 100);
+        assertThat(only("unshared-backups", Severity.WARNING)).contains("member2 does not see").doesNotContain("member3");
+        report(1).getBackupsBuilder().setUploadWindowSeconds(60);
+        assertThat(kinds()).as("with a bucket").isEmpty();
     }
 
     @Test

@@ -17,6 +17,7 @@ import dev.cairn.config.UploadSettings;
 import dev.cairn.gotext.GoErrors;
 import dev.cairn.loops.Duty;
 import dev.cairn.member.stop.StartException;
+import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.StoreFailedException;
 import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.ReportRequest;
@@ -80,6 +81,7 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     private final Worker fullWorker;
     private final Worker archiveWorker;
     private final Readiness readiness = new Readiness();
+    private final StandbyCheck standby = new StandbyCheck();
     private long nextNanos;
     private long seenLeader;
     private volatile boolean stuck;
@@ -218,6 +220,11 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
             LOG.atDebug().setMessage("failed to link backups").setCause(e).log();
         }
         Timeline timeline = role.writing();
+        if (timeline == null) {
+            standby.run(directories.get(), host.nanos().nanos());
+        } else {
+            standby.forget();
+        }
         BooleanSupplier wanted = () -> {
             fullWorker.progress();
             return !stopping && (role.writing() == null) == (timeline == null);
@@ -280,6 +287,20 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
         return ofBucket.isEmpty() ? fulls.fork() : ofBucket;
     }
 
+    /**
+     * The highest revision up to which a compaction removes nothing that this member has yet to write, or would write
+     * if it took over now. Any thread.
+     */
+    public long compactableRevision() {
+        long unpinned = host.store().compactableDespite(HistoryHolder.BACKUP);
+        if (archive == null) {
+            return unpinned;
+        }
+        // An archive that cannot begin pins nothing.
+        long archived = role.writing() == null ? Long.MAX_VALUE : (long) metrics.archiveRevision.value();
+        return Math.min(Math.min(unpinned, archived), recent.get());
+    }
+
     /** Returns this member's backup status for a report, and learns the timelines in the request. Never blocks. */
     public BackupStatus status(ReportRequest request) {
         Timeline writing = role.writing();
@@ -296,7 +317,8 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
                 .setArchives(archive != null)
                 .setFork(fork())
                 .setGap(gap())
-                .setFailure(failure())
+                .setFailure(writing != null || !failure().isEmpty() ? failure() : standby.problem())
+                .setNewestSeenSeconds(writing == null ? standby.newestSeconds() : 0)
                 .setReadiness(readiness.level());
         UploadMetrics uploaded = metrics.scheduledUploads();
         if (uploads != null && uploaded != null) {

@@ -1,6 +1,5 @@
 package dev.cairn.cluster.peer;
 
-import java.util.concurrent.CancellationException;
 import dev.cairn.config.InitialCluster;
 import dev.cairn.dns.Names;
 import dev.cairn.dns.SharedLookups;
@@ -17,6 +16,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongFunction;

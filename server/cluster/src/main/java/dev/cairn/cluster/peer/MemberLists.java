@@ -24,9 +24,6 @@ final class MemberLists implements MembershipComparison.Source {
     /** A diagnosis makes up to five such requests in a row, on connections that are open. */
     private static final Duration LIMIT = Duration.ofMillis(750);
 
-    /** Members of Cairn and of etcd respond on this path only after a linearizable read. */
-    private static final String BARRIER = "/downgrade/enabled";
-
     private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
     private final Cluster cluster;
@@ -82,7 +79,7 @@ final class MemberLists implements MembershipComparison.Source {
     private List<ListedMember> listAt(String url, long id, boolean upToDate)
             throws IOException, ExecutionException, InterruptedException {
         if (upToDate) {
-            get(url, BARRIER);
+            get(url, PeerQueries.BARRIER);
         }
         List<Member> members = PeerQueries.members(get(url, "/members"));
         if (members.stream().noneMatch(member -> member.id() == id)) {

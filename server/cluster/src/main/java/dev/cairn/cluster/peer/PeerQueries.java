@@ -28,6 +28,10 @@ import org.slf4j.LoggerFactory;
 public final class PeerQueries {
     private static final Logger LOG = LoggerFactory.getLogger(PeerQueries.class);
     private static final String MEMBERS = "/members";
+
+    /** Members of Cairn and of etcd respond on this path only after a linearizable read. */
+    static final String BARRIER = "/downgrade/enabled";
+
     private static final String CLUSTER_ID = "x-etcd-cluster-id";
 
     /** Enough for the first request of a JVM. Members that are taken over together wait this long for each other. */
@@ -132,19 +136,27 @@ public final class PeerQueries {
                 versions != null ? CompletableFuture.completedFuture(versions) : versionsLater(member, at + 1, limit));
     }
 
+    /** Whether a member of the cluster completes a linearizable read at the URL. Does not block. */
+    public CompletableFuture<Boolean> serves(String url, long clusterId, Duration limit) {
+        return client.get(url, BARRIER, limit)
+                .handle((reply, _) -> reply != null
+                        && reply.status() == 200
+                        && MemberIdentity.hex(clusterId).equals(reply.header(CLUSTER_ID)));
+    }
+
     /** Whether any of the members reports that the cluster is being downgraded. Blocks. */
     public boolean downgradeEnabled(List<Member> members, Duration limit) throws InterruptedException {
         for (Member member : members) {
             for (String url : member.peerUrls()) {
                 try {
-                    PeerClient.Reply reply = wait(client.get(url, "/downgrade/enabled", limit), limit);
+                    PeerClient.Reply reply = wait(client.get(url, BARRIER, limit), limit);
                     if (reply.status() == 200) {
                         return new String(reply.body(), StandardCharsets.UTF_8)
                                 .strip()
                                 .equals("true");
                     }
                 } catch (PeerFailure e) {
-                    unreachable(url + "/downgrade/enabled", member, String.valueOf(e.getMessage()));
+                    unreachable(url + BARRIER, member, String.valueOf(e.getMessage()));
                 }
             }
         }

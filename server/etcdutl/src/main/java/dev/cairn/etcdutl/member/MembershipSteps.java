@@ -216,6 +216,21 @@ public final class MembershipSteps {
         out.println("Member " + describe(promoted) + " is a voter.");
     }
 
+    /** Makes one attempt. The list of members needs no quorum. */
+    public StopVerdict okToStop(MemberSelector selector) throws IOException, InterruptedException {
+        MemberListResponse cluster = retries.run(endpoint -> ofMember(
+                endpoints.call(endpoint, members -> members.memberList(MemberListRequest.getDefaultInstance()))));
+        Set<Long> serving = Stream.concat(
+                        voters(cluster.getMembersList()).stream().flatMap(voter -> clientUrls(voter).stream()),
+                        endpoints.all().stream())
+                .distinct()
+                .flatMap(url -> probe(url).stream())
+                .filter(header -> isSameCluster(cluster.getHeader(), header))
+                .map(ResponseHeader::getMemberId)
+                .collect(Collectors.toSet());
+        return StopVerdict.of(selector, cluster.getMembersList(), serving);
+    }
+
     /** Waits until each voter has served a linearizable request at one of its client URLs or at an endpoint. */
     public void awaitVoters(PrintWriter out) throws IOException, InterruptedException {
         MemberListResponse cluster = retries.run(endpoint -> {

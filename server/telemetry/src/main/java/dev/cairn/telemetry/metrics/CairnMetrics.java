@@ -23,6 +23,8 @@ public final class CairnMetrics {
     public final Counter auditDropped;
     public final Counter auditRefusalsCounted;
     public final Gauge auditFailing;
+    public final Family<Gauge> findings;
+    public final Gauge findingsAgeSeconds;
     public final Family<Gauge> queueEntries;
     public final Family<Gauge> queueEntriesMax;
     public final Family<Gauge> queueBytes;
@@ -36,6 +38,10 @@ public final class CairnMetrics {
     CairnMetrics(Registry registry) {
         loopStalled = registry.gauges("cairn_loop_stalled", "Whether a loop makes no progress.", "loop");
         loopStalls = registry.counters("cairn_loop_stalls_total", "Times that a loop made no progress.", "loop");
+        findings = registry.gauges(
+                "cairn_findings", "Findings of the doctor about the whole cluster.", "kind", "severity", "runbook");
+        findingsAgeSeconds = registry.gauge(
+                "cairn_findings_age_seconds", "Age of the findings. A scrape has them renewed for the next one.");
         replica = registry.gauge("cairn_replica", "Whether this member is a learner that serves clients.");
         replicaLagSeconds = registry.gauge("cairn_replica_lag_seconds", "Upper bound of the lag of a replica.");
         matchingPeers = registry.gauge("cairn_history_matching_peers", "Peers that have proved to hold the same data.");
@@ -90,7 +96,7 @@ public final class CairnMetrics {
         loopStalls.with(loop).add(stalled ? 1 : 0);
     }
 
-    /** The names of the queues that are more than 80 % full, as in the alert. */
+    /** The names of the queues that are more than 80 % full. */
     public Set<String> nearlyFullQueues() {
         Set<String> names = new TreeSet<>();
         addNearlyFull(queueEntries, queueEntriesMax, names);

@@ -19,7 +19,7 @@ class ServiceManagerTest {
     void shouldNotifyTheServiceManager() throws Exception {
         Path socket = directory.resolve("notify");
         try (DatagramReceiver manager = new DatagramReceiver(socket)) {
-            assertThat(ServiceManager.sendReady(Map.of("NOTIFY_SOCKET", socket.toString())))
+            assertThat(ServiceManager.send("READY=1", Map.of("NOTIFY_SOCKET", socket.toString())))
                     .isNull();
             assertThat(new String(manager.receive(), UTF_8)).isEqualTo("READY=1");
         }
@@ -27,15 +27,15 @@ class ServiceManagerTest {
 
     @Test
     void shouldDoNothingWithoutAServiceManager() {
-        assertThat(ServiceManager.sendReady(Map.of())).isNull();
+        assertThat(ServiceManager.send("READY=1", Map.of())).isNull();
     }
 
     @Test
     void shouldReportAMissingReceiver() {
         String nowhere = directory.resolve("gone").toString();
-        assertThat(ServiceManager.sendReady(Map.of("NOTIFY_SOCKET", nowhere)))
+        assertThat(ServiceManager.send("READY=1", Map.of("NOTIFY_SOCKET", nowhere)))
                 .isEqualTo("dial unixgram " + nowhere + ": connect: no such file or directory");
-        assertThat(ServiceManager.sendReady(Map.of("NOTIFY_SOCKET", "@cairn-nobody-listens-here")))
+        assertThat(ServiceManager.send("READY=1", Map.of("NOTIFY_SOCKET", "@cairn-nobody-listens-here")))
                 .endsWith("Connection refused");
     }
 }

@@ -213,7 +213,10 @@ public final class TlsHandshakeGate extends GatedDecoder {
                 ? "tls: first record does not look like a TLS handshake"
                 : String.valueOf(reason.getMessage());
         // A Java client that gives up, such as a peer after its dial timeout, sends this alert before it closes.
-        if (failure instanceof ClosedChannelException || text.contains("user_canceled")) {
+        // OpenShift's proxy keeps offering only HTTP/2 to the metrics port, and needs nothing but HTTP/1.1 from it.
+        if (failure instanceof ClosedChannelException
+                || text.contains("user_canceled")
+                || text.contains("No matching application layer protocol")) {
             refusals.logEnd(ctx.channel(), shown, text);
         } else {
             refusals.log(ctx.channel(), shown, text);
