@@ -96,6 +96,7 @@
     <dnsjava.version>3.7.1</dnsjava.version>
     <pcollections.version>6.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- With 1.69, Maven does not find opentelemetry-exporter-sender-grpc-managed-channel. -->
     <opentelemetry.version>1.68.0</opentelemetry.version>
@@ -164,6 +165,11 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.github.java-diff-utils</groupId>
+        <artifactId>java-diff-utils</artifactId>
+        <version>${java-diff-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

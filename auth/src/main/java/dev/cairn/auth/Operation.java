@@ -84,6 +84,7 @@ public enum Operation {
     MEMBERS_COMPARE("cairnpb.Admin/MembersCompare", Rule.OPEN, Rule.OPEN),
     IDENTITY("cairnpb.Admin/Identity", Rule.NAMED, Rule.OPEN),
     OVERVIEW("cairnpb.Admin/Overview", Rule.AUTHENTICATED, Rule.OPEN),
+    REVISION_TIMES("cairnpb.Admin/RevisionTimes", Rule.AUTHENTICATED, Rule.OPEN),
     /** Open, because a login needs a quorum. The response has more detail for those who may call the next two. */
     DIAGNOSE("cairnpb.Admin/Diagnose", Rule.OPEN, Rule.OPEN),
     EVENTS("cairnpb.Admin/Events", Rule.AUTHENTICATED, Rule.OPEN),

@@ -58,28 +58,59 @@ class DoctorFaultsTest {
 
     static Stream<Arguments> faults() {
         return Stream.of(
-                        new Fault("member-down", "m2 is down", cluster -> cluster.member(2).kill(), cluster -> cluster.start(2)),
+                        new Fault(
+                                "member-down",
+                                "m2 is down",
+                                cluster -> cluster.member(2).kill(),
+                                cluster -> cluster.start(2)),
                         new Fault("member-stuck", "m2 is stuck", cluster -> cluster.signal(2, "STOP"), cluster -> {
                             cluster.member(2).kill();
                             cluster.start(2);
                         }),
-                        new Fault("lost-directory", "m2 has lost its data", DoctorFaultsTest::loseDisk, DoctorFaultsTest::replace),
-                        new Fault("no-leader", "the quorum is lost", cluster -> {
-                            cluster.member(1).kill();
-                            cluster.member(2).kill();
-                        }, cluster -> cluster.start(1, 2)),
-                        new Fault("slow-disk", "The disk of m0", cluster -> {
-                            FailPointControl.set(cluster.member(0), "walBeforeSync", "sleep(\"150ms\")");
-                            cluster.client(0).putMany("key", 20, 1);
-                        }, cluster -> FailPointControl.switchOff(cluster.member(0), "walBeforeSync")),
-                        new Fault("nospace", "history takes most", DoctorFaultsTest::fillWithHistory,
-                                cluster -> cluster.client(0).compact(cluster.client(0).revision())),
-                        new Fault("unpromoted-learner", "m3 does not vote", cluster -> {
-                            cluster.changeUntilDone("member", "remove", cluster.id(2));
-                            cluster.member(2).kill();
-                            cluster.addLearner(ours(), flags(cluster.member(0).directory().getParent()).toArray(String[]::new));
-                        }, cluster -> onMember(cluster, "promote", "m3")),
-                        new Fault("stale-backups", "Backups", cluster -> Files.move(backups(cluster), backups(cluster).resolveSibling("unmounted")),
+                        new Fault(
+                                "lost-directory",
+                                "m2 has lost its data",
+                                DoctorFaultsTest::loseDisk,
+                                DoctorFaultsTest::replace),
+                        new Fault(
+                                "no-leader",
+                                "the quorum is lost",
+                                cluster -> {
+                                    cluster.member(1).kill();
+                                    cluster.member(2).kill();
+                                },
+                                cluster -> cluster.start(1, 2)),
+                        new Fault(
+                                "slow-disk",
+                                "The disk of m0",
+                                cluster -> {
+                                    FailPointControl.set(cluster.member(0), "walBeforeSync", "sleep(\"150ms\")");
+                                    cluster.client(0).putMany("key", 20, 1);
+                                },
+                                cluster -> FailPointControl.switchOff(cluster.member(0), "walBeforeSync")),
+                        new Fault(
+                                "nospace",
+                                "history takes most",
+                                DoctorFaultsTest::fillWithHistory,
+                                cluster -> cluster.client(0)
+                                        .compact(cluster.client(0).revision())),
+                        new Fault(
+                                "unpromoted-learner",
+                                "m3 does not vote",
+                                cluster -> {
+                                    cluster.addLearner(
+                                            ours(),
+                                            flags(cluster.member(0).directory().getParent())
+                                                    .toArray(String[]::new));
+                                    cluster.changeUntilDone("member", "remove", cluster.id(2));
+                                    cluster.member(2).kill();
+                                },
+                                cluster -> onMember(cluster, "promote", "m3")),
+                        new Fault(
+                                "stale-backups",
+                                "Backups",
+                                cluster -> Files.move(
+                                        backups(cluster), backups(cluster).resolveSibling("unmounted")),
                                 cluster -> Files.move(backups(cluster).resolveSibling("unmounted"), backups(cluster))))
                 .flatMap(fault -> Stream.of(Arguments.of(fault, false), Arguments.of(fault, true)));
     }
@@ -100,12 +131,22 @@ class DoctorFaultsTest {
 
     private static void replace(ProcessCluster cluster) {
         ServerProcess lost = cluster.member(2);
-        onMember(cluster, "replace", "--name=m2", "--initial-advertise-peer-urls=" + lost.peerUrl(), "--data-dir=" + lost.dataDirectory());
-        lost.withFlags(cluster.flags(2, "existing", flags(lost.directory().getParent()).toArray(String[]::new))).start();
+        onMember(
+                cluster,
+                "replace",
+                "--name=m2",
+                "--initial-advertise-peer-urls=" + lost.peerUrl(),
+                "--data-dir=" + lost.dataDirectory());
+        lost.withFlags(cluster.flags(
+                        2, "existing", flags(lost.directory().getParent()).toArray(String[]::new)))
+                .start();
     }
 
     private static void onMember(ProcessCluster cluster, String... arguments) {
-        Etcdutl.ours(Stream.of(List.of("member"), List.of(arguments), List.of("--endpoints=" + cluster.member(0).target()))
+        Etcdutl.ours(Stream.of(
+                                List.of("member"),
+                                List.of(arguments),
+                                List.of("--endpoints=" + cluster.member(0).target()))
                         .flatMap(List::stream)
                         .toArray(String[]::new))
                 .success();
@@ -137,7 +178,9 @@ class DoctorFaultsTest {
             for (int loop = 0; starved && loop < 3 * Runtime.getRuntime().availableProcessors(); loop++) {
                 loops.add(Command.start(List.of("sh", "-c", "while :; do :; done")));
             }
-            assertThat(alarms(cluster)).as("the first diagnosis of a healthy cluster").isEmpty();
+            assertThat(alarms(cluster))
+                    .as("the first diagnosis of a healthy cluster")
+                    .isEmpty();
 
             fault.planting().take(cluster);
             eventually(() -> assertThat(alarms(cluster)).first().asString().contains(fault.summary(), fault.kind()));
@@ -151,8 +194,12 @@ class DoctorFaultsTest {
 
     /** The titles of the warnings and critical findings, unless they are all about the CPUs. */
     private static List<String> alarms(ProcessCluster cluster) {
-        String endpoints = cluster.members().stream().filter(ServerProcess::isRunning).map(ServerProcess::target).collect(Collectors.joining(","));
-        List<String> alarms = ALARM.matcher(Etcdutl.ours("doctor", "--endpoints=" + endpoints).out())
+        String endpoints = cluster.members().stream()
+                .filter(ServerProcess::isRunning)
+                .map(ServerProcess::target)
+                .collect(Collectors.joining(","));
+        List<String> alarms = ALARM.matcher(
+                        Etcdutl.ours("doctor", "--endpoints=" + endpoints).out())
                 .results()
                 .map(alarm -> alarm.group(1))
                 .toList();
@@ -160,6 +207,10 @@ class DoctorFaultsTest {
     }
 
     private static void eventually(ThrowingRunnable assertion) {
-        await().atMost(LONG_LIMIT).pollDelay(Duration.ZERO).pollInterval(Duration.ofSeconds(1)).pollInSameThread().untilAsserted(assertion);
+        await().atMost(LONG_LIMIT)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofSeconds(1))
+                .pollInSameThread()
+                .untilAsserted(assertion);
     }
 }

@@ -165,6 +165,37 @@ public final class ControlPlane implements AutoCloseable {
         return Command.run(command, LIMIT);
     }
 
+    /** Adds a read-only replica of Cairn that writes backups, and returns the flag that names them. */
+    public String addReplica() throws IOException {
+        Path backups = Files.createDirectory(directory.resolve("backups"));
+        ServerProcess replica = cluster.member(cluster.prepare(Programs.ours()));
+        String settings = etcdutl(
+                        "member", "add", "--name=replica", "--initial-advertise-peer-urls=" + replica.peerUrl())
+                .success();
+        replica.withFlags(
+                        "--name=replica",
+                        "--initial-cluster=" + settings.split("\"", -1)[1],
+                        "--replica",
+                        "--read-only",
+                        "--backup-dir=" + backups)
+                .start();
+        replica.await("a full backup", LIMIT, () -> replica.log().contains("took full backup"));
+        return "--backups=" + backups;
+    }
+
+    /** Runs Cairn's tool against the first member, with the certificate of the API server. */
+    public Command.Result etcdutl(String... arguments) {
+        List<String> command =
+                namespace.command(Programs.ours().resolveSibling("etcdutl").toString());
+        command.addAll(List.of(arguments));
+        command.addAll(List.of(
+                "--endpoints=" + cluster.member(0).clientUrl(),
+                "--cacert=" + file("etcd-ca.crt"),
+                "--cert=" + file("etcd-client.crt"),
+                "--key=" + file("etcd-client.key")));
+        return Command.run(command, LIMIT);
+    }
+
     /** Waits until a running member says that it leads. */
     public ServerProcess awaitLeader() {
         List<ServerProcess> leaders = new ArrayList<>();

@@ -88,7 +88,8 @@ final class GuideProcedures {
             }
             String name = due.removeLast();
             Collections.shuffle(members, random);
-            System.out.println("procedure: " + name + ", beginning with m" + members.getFirst().number());
+            System.out.println("procedure: " + name + ", beginning with m"
+                    + members.getFirst().number());
             members.forEach(member -> member.host().shell(". ~/etcd.sh"));
             Objects.requireNonNull(procedures.get(name)).run();
             check();
@@ -112,9 +113,10 @@ final class GuideProcedures {
         String present = members.stream()
                 .map(member -> member.in("m1=https://10.0.0.1:2380", 1))
                 .collect(Collectors.joining(","));
-        added.host().shell(configuration
-                .replaceFirst("NAME=m1 .*", added.in("NAME=m1 ADDRESS=10.0.0.1", 1))
-                .replaceFirst("MEMBERS=.*", "MEMBERS=" + present));
+        added.host()
+                .shell(configuration
+                        .replaceFirst("NAME=m1 .*", added.in("NAME=m1 ADDRESS=10.0.0.1", 1))
+                        .replaceFirst("MEMBERS=.*", "MEMBERS=" + present));
         added.host().shell(steps.get(2));
         members.add(added);
         tellEndpoints();
@@ -129,8 +131,16 @@ final class GuideProcedures {
                 .toList();
         admin.shell(steps.get(0));
         old.host().shell(steps.get(1));
-        old.host().shell("ip address flush dev link0; ip address add %s%d/24 dev link0 scope global; ln -s %s%d /hosts/%s%d"
-                .formatted(Hosts.SUBNET, lastAddress, Hosts.SUBNET, old.address(), Hosts.SUBNET, lastAddress));
+        old.host()
+                .shell(
+                        "ip address flush dev link0; ip address add %s%d/24 dev link0 scope global; ln -s %s%d /hosts/%s%d"
+                                .formatted(
+                                        Hosts.SUBNET,
+                                        lastAddress,
+                                        Hosts.SUBNET,
+                                        old.address(),
+                                        Hosts.SUBNET,
+                                        lastAddress));
         old.host().shell(steps.get(2));
         members.set(0, new Node(old.host(), old.number(), lastAddress));
     }
@@ -164,7 +174,8 @@ final class GuideProcedures {
     }
 
     private void awaitVoters() {
-        ProductionGuideTest.eventually(() -> assertThat(first().shell("etcdctl member list")).doesNotContain("true"));
+        ProductionGuideTest.eventually(
+                () -> assertThat(first().shell("etcdctl member list")).doesNotContain("true"));
     }
 
     private static void loseDisk(Host host) {
@@ -196,10 +207,12 @@ final class GuideProcedures {
     /** Returns when all members and the backups have the last acknowledged write. */
     private void pauseWriter() {
         admin.shell("systemctl kill --kill-whom=main --signal=STOP 'run-*.service'");
-        String revision = first().shell("etcdutl member wait >/dev/null; etcdctl get any -w fields | sed -n 's/^.Revision. : //p'");
-        ProductionGuideTest.eventually(() -> assertThat(Long.parseLong(
-                        first().shell("etcdutl backup revision /mnt/backups/etcd").strip()))
-                .isGreaterThanOrEqualTo(Long.parseLong(revision.strip())));
+        String revision = first().shell(
+                        "etcdutl member wait >/dev/null; etcdctl get any -w fields | sed -n 's/^.Revision. : //p'");
+        ProductionGuideTest.eventually(
+                () -> assertThat(Long.parseLong(first().shell("etcdutl backup revision /mnt/backups/etcd")
+                                .strip()))
+                        .isGreaterThanOrEqualTo(Long.parseLong(revision.strip())));
     }
 
     private void onEach(String commands) {
@@ -214,16 +227,25 @@ final class GuideProcedures {
 
     private void check() {
         tellEndpoints();
-        assertThat(first().shell(". ~/etcd.sh; etcdutl member wait").lines()).hasSize(3).allMatch(line -> line.endsWith(" serves."));
+        assertThat(first().shell(". ~/etcd.sh; etcdutl member wait").lines())
+                .hasSize(3)
+                .allMatch(line -> line.endsWith(" serves."));
         long before = admin.shell("touch written; cat written").lines().count();
-        ProductionGuideTest.eventually(() -> assertThat(admin.shell("cat written").lines().count()).isGreaterThan(before));
+        ProductionGuideTest.eventually(
+                () -> assertThat(admin.shell("cat written").lines().count()).isGreaterThan(before));
         List<String> acknowledged = admin.shell("cat written").lines().toList();
-        assertThat(first().shell("etcdctl get /app/written/ --prefix --keys-only").lines()).containsAll(acknowledged);
+        assertThat(first().shell("etcdctl get /app/written/ --prefix --keys-only")
+                        .lines())
+                .containsAll(acknowledged);
         ProductionGuideTest.eventually(() -> first().shell("etcdutl backup verify /mnt/backups/etcd --max-age 10m"));
         ProductionGuideTest.eventually(() -> {
             String diagnosis = first().run("etcdutl doctor").out();
-            assertThat(diagnosis.lines().filter(line -> line.matches("(WARNING|CRITICAL): .*"))).as(diagnosis).allMatch(EXPLAINED.asMatchPredicate());
-            assertThat(diagnosis.lines().filter(line -> line.contains("healthy │ Cairn "))).as(diagnosis).hasSize(3);
+            assertThat(diagnosis.lines().filter(line -> line.matches("(WARNING|CRITICAL): .*")))
+                    .as(diagnosis)
+                    .allMatch(EXPLAINED.asMatchPredicate());
+            assertThat(diagnosis.lines().filter(line -> line.contains("healthy │ Cairn ")))
+                    .as(diagnosis)
+                    .hasSize(3);
         });
     }
 }

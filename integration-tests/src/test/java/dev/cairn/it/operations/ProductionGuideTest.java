@@ -97,12 +97,13 @@ class ProductionGuideTest {
         createUsers();
         checkBackups();
         monitor();
+        undo();
         restore();
         changeMembers();
         renewCertificates();
- // The seeded procedures change the CAs.
- Stream.of("ca.new.crt", "ca.old.crt", "rm").forEach(page::commands);
- upgrade();
+        // The seeded procedures change the CAs.
+        Stream.of("ca.new.crt", "ca.old.crt", "rm").forEach(page::commands);
+        upgrade();
         assertThat(page.isFinished()).isTrue();
     }
 
@@ -180,6 +181,13 @@ class ProductionGuideTest {
         repeatStep(first(), "doctor");
     }
 
+    private void undo() {
+        first().shell("TIME=" + Instant.now());
+        admin.shell("etcdctl del /app/ --prefix");
+        step(first(), "undo");
+        assertServes();
+    }
+
     private void restore() throws IOException {
         String time = Instant.now().toString();
         admin.shell("etcdctl put /app/key spoilt");
@@ -196,11 +204,11 @@ class ProductionGuideTest {
     private void changeMembers() throws IOException {
         Host added = bootWithPackage(4);
         admin.shell(page.commands("./issue m4"));
- first().shell(page.commands("user add root-m4"));
- configure(added, 4);
+        first().shell(page.commands("user add root-m4"));
+        configure(added, 4);
         step(added, "member add");
         members.add(added);
-        
+
         assertServes();
 
         Host removed = members.removeFirst();
@@ -220,7 +228,8 @@ class ProductionGuideTest {
                         "https://" + Hosts.SUBNET + "2:2379",
                         "https://" + Hosts.SUBNET + "13:2379",
                         "https://" + Hosts.SUBNET + "4:2379");
-        eventually(() -> assertThat(admin.shell("promtool query instant http://localhost:9090 'up == 1'").lines())
+        eventually(() -> assertThat(admin.shell("promtool query instant http://localhost:9090 'up == 1'")
+                        .lines())
                 .hasSize(3)
                 .anyMatch(line -> line.contains(Hosts.SUBNET + "13:2381")));
     }

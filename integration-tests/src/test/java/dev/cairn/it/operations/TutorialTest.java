@@ -90,12 +90,9 @@ class TutorialTest {
         step("export ETCDCTL_ENDPOINTS");
         String killed = killLeader();
         openConsole(killed);
-        deleteAndExport();
+        deleteAndUndo();
         cluster.stop(LIMIT);
-
-        Command restored = startCluster();
-        step("get --prefix");
-        restored.stop(LIMIT);
+        restoreFromAFile();
         refuseToBootstrapAgain();
 
         run(page.commands("rm -r")).success();
@@ -176,10 +173,21 @@ class TutorialTest {
         }
     }
 
-    private void deleteAndExport() {
-        repeatStep("backup list");
+    private void deleteAndUndo() {
         step("del --prefix");
-        step("backup export");
+        repeatStep("etcdutl log");
+        step("etcdutl undo");
+        step("get --prefix");
+    }
+
+    /** The page does not show this: the script also starts a cluster from a snapshot. */
+    private void restoreFromAFile() {
+        run("bin/etcdutl backup export tutorial/cluster/backups tutorial/point.db --to-revision 3")
+                .success();
+        Command restored = start("bin/local-cluster tutorial/restored tutorial/point.db");
+        eventually(() -> assertThat(printed(restored)).contains("The cluster is ready"));
+        assertThat(run("etcdctl get /config/limit").success()).contains("10");
+        restored.stop(LIMIT);
     }
 
     /** Runs the next commands of the page, which contain these words, and checks and returns their output. */

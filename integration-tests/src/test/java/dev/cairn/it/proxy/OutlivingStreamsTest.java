@@ -63,12 +63,19 @@ class OutlivingStreamsTest {
     @Test
     void shouldLetEtcdctlSayWhyItsWatchHasEnded() {
         try (ServerProcess server = ServerProcess.start(Programs.ours(), directory, "--bcrypt-cost=4")) {
-            Stream.of("user add root:secret", "user add app:secret", "role add app", "user grant-role app app",
-                            "role grant-permission app read key", "put key first", "auth enable")
+            Stream.of(
+                            "user add root:secret",
+                            "user add app:secret",
+                            "role add app",
+                            "user grant-role app app",
+                            "role grant-permission app read key",
+                            "put key first",
+                            "auth enable")
                     .forEach(line -> server.ctl(line.split(" ")).success());
             Command watch = Command.start(Command.etcdctl(server, "--user=app:secret", "watch", "key", "--rev=1"));
             watch.awaitLines(3, ProcessCluster.LIMIT);
-            server.ctl("--user=root:secret", "role", "revoke-permission", "app", "key").success();
+            server.ctl("--user=root:secret", "role", "revoke-permission", "app", "key")
+                    .success();
             assertThat(watch.await(ProcessCluster.LIMIT).err()).contains("permission denied");
         }
     }

@@ -51,9 +51,13 @@ class AutoCompactionTest {
                         .ignoreExceptions()
                         .until(() -> client.put("key", "x".repeat(100_000)) > 0);
             }
-            assertThat(Etcdutl.ours("doctor", "--endpoints=" + server.target()).out()).contains("[history-cut]").doesNotContain("backup");
+            assertThat(Etcdutl.ours("doctor", "--endpoints=" + server.target()).out())
+                    .contains("[history-cut]")
+                    .doesNotContain("backup");
             server.terminate(Duration.ofSeconds(30));
-            assertThat(Etcdutl.ours("backup", "list", backups.toString()).success()).containsOnlyOnce("restorable").contains(" to 61,");
+            assertThat(Etcdutl.ours("backup", "list", backups.toString()).success())
+                    .containsOnlyOnce("restorable")
+                    .contains(" to 61,");
         }
     }
 

@@ -36,6 +36,7 @@ final class IgnoredSettings {
             Options.ENABLE_GRPC_GATEWAY,
             Options.CONSOLE,
             Options.ALLOW_REPLACEMENTS,
+            Options.READ_ONLY,
             Options.AUDIT_LOG,
             Options.AUDIT_SYNC,
             Options.BACKUP_DIR,

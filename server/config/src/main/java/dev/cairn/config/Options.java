@@ -625,6 +625,11 @@ final class Options {
 
     static final Option<Boolean> REPLICA =
             bool("replica", "false", Section.OPERATIONS, "Serve all client requests as a learner, and stay a learner.");
+    static final Option<Boolean> READ_ONLY = bool(
+            "read-only",
+            "false",
+            Section.OPERATIONS,
+            "With --replica, refuse all client requests that would change the cluster, and the v2 API.");
     static final Option<Duration> REPLICA_MAX_LAG = duration(
             "replica-max-lag", "5s", Section.OPERATIONS, "Lag at which a replica is no longer ready (minimum 1s).");
 

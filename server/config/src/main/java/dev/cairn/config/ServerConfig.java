@@ -440,6 +440,10 @@ public final class ServerConfig {
         return values.get(Options.REPLICA);
     }
 
+    public boolean readOnly() {
+        return values.get(Options.READ_ONLY);
+    }
+
     public Duration replicaMaxLag() {
         return values.get(Options.REPLICA_MAX_LAG);
     }

@@ -67,11 +67,11 @@ final class TlsProtections {
         checkVerification(CLIENTS);
         if (!hasTls(Options.LISTEN_PEER_URLS)) {
             // A member needs its certificate and the CA to dial peers that have TLS.
-            refuseWithoutTls(PEERS, dialsWithTls() || isAlone() ? admission(PEERS) : all(PEERS));
+            refuseWithoutTls(PEERS, dialsWithTls() || isAlone() || reusesClientFiles() ? admission(PEERS) : all(PEERS));
             if (!dialsWithTls() && all(PEERS).stream().anyMatch(values::isChanged)) {
-                notices.add(ConfigNotice.warn(
-                        "the peer certificates are not used, because no peer URL has TLS; change that before you add"
-                                + " a member"));
+                notices.add(
+                        ConfigNotice.warn(
+                                "no peer URL has TLS, and the peer certificates are not used, so whoever reaches the peer port can read and change all data; use https there"));
             }
         }
         checkVerification(PEERS);
@@ -144,6 +144,12 @@ final class TlsProtections {
             }
         }
         return false;
+    }
+
+    /** Karmada and NixOS copy the files of the client port to the peer port, whether that has TLS or not. */
+    private boolean reusesClientFiles() {
+        return values.isChanged(PEERS.certificate)
+                && values.get(PEERS.certificate).equals(values.get(CLIENTS.certificate));
     }
 
     /** Such a member sends nothing that its certificates could protect. */

@@ -324,7 +324,16 @@ final class Validation {
             if (values.isGiven(Options.REPLICA_MAX_LAG)) {
                 throw new ConfigException("--replica-max-lag requires --replica");
             }
+            if (values.get(Options.READ_ONLY)) {
+                throw new ConfigException("--read-only requires --replica");
+            }
             return;
+        }
+        if (values.get(Options.READ_ONLY)) {
+            if (values.isGiven(Options.ENABLE_V2) && values.get(Options.ENABLE_V2)) {
+                throw new ConfigException("--read-only turns the v2 API off; remove --enable-v2");
+            }
+            values.put(Options.ENABLE_V2, false);
         }
         if (values.isGiven(Options.INITIAL_CLUSTER_STATE)
                 && values.get(Options.INITIAL_CLUSTER_STATE).equals("new")) {

@@ -124,6 +124,7 @@ class ProtectionsTest {
                 "--listen-client-http-urls=https://127.0.0.1:1 FILES CA --client-cert-auth",
                 "METRICS FILES CA",
                 "PEER_FILES PEER_CA",
+                "HTTPS FILES CA PLAIN_OTHERS PEER_FILES PEER_CA --peer-client-cert-auth=false",
                 "OTHERS PEER_FILES PEER_CA",
                 "--initial-advertise-peer-urls=https://127.0.0.1:2 PEER_CA",
                 "PEER_HTTPS PEER_FILES PEER_CA ETCD_PEER_CERT_ALLOWED_CN=",

@@ -1,5 +1,7 @@
 package dev.cairn.etcdutl;
 
+import dev.cairn.client.EtcdClient;
+import dev.cairn.client.EtcdClientBuilder;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.GoSyntax;
@@ -14,6 +16,8 @@ import dev.cairn.proto.cairnpb.AdminGrpc;
 import dev.cairn.proto.cairnpb.Diagnosis;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.etcdserverpb.AuthenticateRequest;
+import dev.cairn.proto.etcdserverpb.ClusterGrpc;
+import dev.cairn.proto.etcdserverpb.MemberListRequest;
 import dev.cairn.transport.dial.EndpointResolver;
 import dev.cairn.transport.dial.LoginSession;
 import dev.cairn.transport.eventloop.EventLoops;
@@ -80,7 +84,7 @@ final class ClusterConnection {
     @Option(
             names = "--command-timeout",
             paramLabel = "DURATION",
-            description = "Limit for each call (default: 5m; 7s for doctor and member).")
+            description = "Limit for each call (default: 5m; 7s for doctor and member, 30s for undo).")
     private Optional<Duration> timeout = Optional.empty();
 
     private final Duration defaultLimit;
@@ -122,11 +126,73 @@ final class ClusterConnection {
 
     /** Calls the first member that is available. */
     <R> R call(Function<AdminGrpc.AdminBlockingStub, R> request) throws IOException, ConfigException, CommandException {
-        List<String> failures = new ArrayList<>();
+        return callFirst(endpoints(), AdminGrpc::newBlockingStub, request);
+    }
+
+    /** As {@link #call(Function)}, but goes on to the cluster's replicas if the endpoint is etcd. */
+    <R> R callCairn(Function<AdminGrpc.AdminBlockingStub, R> request)
+            throws IOException, ConfigException, CommandException {
+        try {
+            return call(request);
+        } catch (StatusRuntimeException e) {
+            List<String> replicas = e.getStatus().getCode() == Status.Code.UNIMPLEMENTED ? learners() : List.of();
+            if (replicas.isEmpty()) {
+                throw e;
+            }
+            return callFirst(replicas, AdminGrpc::newBlockingStub, request);
+        }
+    }
+
+    /**
+     * The client URLs of the cluster's learners; empty if they cannot be listed. A login that has TLS is never sent
+     * without it.
+     */
+    List<String> learners() throws IOException, ConfigException {
+        boolean needsTls = url(endpoints().getFirst()).tls();
+        try {
+            return callFirst(
+                            endpoints(),
+                            ClusterGrpc::newBlockingStub,
+                            members -> members.memberList(MemberListRequest.getDefaultInstance()))
+                    .getMembersList()
+                    .stream()
+                    .filter(member -> member.getIsLearner())
+                    .flatMap(member -> member.getClientURLsList().stream())
+                    .filter(url -> url.startsWith(needsTls ? "https://" : "http"))
+                    .toList();
+        } catch (CommandException | StatusRuntimeException e) {
+            return List.of();
+        }
+    }
+
+    /** The Java client, with these options. The caller closes it. */
+    EtcdClient client() throws IOException, ConfigException, CommandException {
+        List<String> urls = new ArrayList<>();
+        boolean hasTls = false;
         for (String endpoint : endpoints()) {
+            urls.add(url(endpoint).text());
+            hasTls |= url(endpoint).tls();
+        }
+        EtcdClientBuilder builder =
+                EtcdClient.builder().endpoints(urls.toArray(String[]::new)).timeout(limit());
+        if (hasTls) {
+            builder.sslContext(tls()::context);
+        }
+        if (hasUser()) {
+            AuthenticateRequest login = login();
+            builder.user(login.getName(), login.getPassword());
+        }
+        return builder.connect();
+    }
+
+    <S extends AbstractStub<S>, R> R callFirst(
+            List<String> members, Function<Channel, S> service, Function<S, R> request)
+            throws IOException, ConfigException, CommandException {
+        List<String> failures = new ArrayList<>();
+        for (String endpoint : members) {
             ManagedChannel channel = open(endpoint);
             try {
-                return call(channel, request);
+                return call(channel, service, request);
             } catch (StatusRuntimeException e) {
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                     throw e;

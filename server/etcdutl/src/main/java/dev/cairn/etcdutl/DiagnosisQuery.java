@@ -117,6 +117,9 @@ final class DiagnosisQuery {
             askForViews(OVERLOAD_LIMIT);
         }
         addEarlyViews(early);
+        if (views.isEmpty() && !withoutDiagnosis().isEmpty()) {
+            askReplicas();
+        }
         if (views.isEmpty()) {
             List<Finding> findings = besideEtcd();
             return findings.isEmpty()
@@ -140,6 +143,19 @@ final class DiagnosisQuery {
         }
         waiting.forEach(endpoint -> findings.add(ofWaiting(endpoint, Objects.requireNonNull(views.get(best)))));
         return Views.merge(views, findings);
+    }
+
+    /** A cluster of etcd has a diagnosis only if a replica of Cairn runs beside it. */
+    private void askReplicas() throws IOException, ConfigException, InterruptedException {
+        int named = channels.size();
+        for (String url : cluster.learners()) {
+            if (!channels.containsKey(url)) {
+                channels.put(url, cluster.open(url));
+            }
+        }
+        if (channels.size() > named) {
+            askForViews(cluster.limit());
+        }
     }
 
     /** Asks beside the call if that gets no connection, so that a frozen member does not cost the time twice. */

@@ -2,6 +2,7 @@ package dev.cairn.etcdutl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.cairn.client.EtcdException;
 import dev.cairn.config.ConfigException;
 import dev.cairn.config.Manual;
 import dev.cairn.config.Release;
@@ -147,12 +148,14 @@ public final class Main implements Runnable {
                 DumpCommand.class,
                 ExportCommand.class,
                 HashKvCommand.class,
+                LogCommand.class,
                 MemberCommand.class,
                 PreflightCommand.class,
                 QuotaCommand.class,
                 RecoverCommand.class,
                 SnapshotCommand.class,
                 TopCommand.class,
+                UndoCommand.class,
                 CommandLine.HelpCommand.class,
                 VersionCommand.class);
         return all.stream()
@@ -201,6 +204,7 @@ public final class Main implements Runnable {
         // The message of a FileSystemException only names the file; its class says what went wrong.
         boolean expected = failure instanceof StartException
                 || failure instanceof CommandException
+                || failure instanceof EtcdException
                 || failure instanceof DamagedStoreException
                 || failure instanceof BackendException
                 || failure instanceof IOException && !(failure instanceof FileSystemException);

@@ -81,7 +81,7 @@ final class TopCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         while (true) {
             long startNanos = System.nanoTime();
-            UsageResponse usage = cluster.call(admin -> admin.usage(request));
+            UsageResponse usage = cluster.callCairn(admin -> admin.usage(request));
             if (json) {
                 out.println(json(usage));
             } else {

@@ -132,7 +132,8 @@ final class AdminExtension implements Extension {
                 store,
                 replication.status(),
                 replication.internalProposer(),
-                access);
+                access,
+                stateMachine.times());
         diagnosis = new DiagnosisCalls(local.id(), access, reports, new LargestPrefixes(store, scans));
 
         FindingGauges.register(metrics.cairn, () -> diagnosis.diagnose(Diagnosis.Detail.PUBLIC), NanoClock.SYSTEM);

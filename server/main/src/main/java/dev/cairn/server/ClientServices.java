@@ -29,6 +29,7 @@ import dev.cairn.rpc.HeldRequests;
 import dev.cairn.rpc.LeaderWatch;
 import dev.cairn.rpc.LearnerInterceptor;
 import dev.cairn.rpc.MaintenanceService;
+import dev.cairn.rpc.ReadOnlyInterceptor;
 import dev.cairn.rpc.concurrency.ElectionService;
 import dev.cairn.rpc.concurrency.LocalCalls;
 import dev.cairn.rpc.concurrency.LockService;
@@ -104,7 +105,7 @@ final class ClientServices {
                         resources.config.warningUnaryRequestDuration(),
                         resources.config.warningApplyDuration()),
                 new ClientMetadata(leaderWatch, resources.metrics.server.clientRequestsTotal),
-                learners);
+                resources.config.readOnly() ? new ReadOnlyInterceptor() : learners);
     }
 
     private List<ServerServiceDefinition> newServices(StoreServices store, Logins logins, HeldRenewals held) {

@@ -9,6 +9,7 @@ import dev.cairn.member.apply.ApplyMeter;
 import dev.cairn.member.apply.BackendQuota;
 import dev.cairn.member.apply.ClusterChanges;
 import dev.cairn.member.apply.QuotaNotice;
+import dev.cairn.member.apply.RevisionTimes;
 import dev.cairn.member.apply.StoreAdmission;
 import dev.cairn.member.guard.AppliedStates;
 import dev.cairn.member.housekeeping.CompactionWaitLimit;
@@ -41,6 +42,7 @@ public final class StateMachine {
     private final ResponseHeaders headers;
     private final WatchHub watches;
     private final SnapshotDuty snapshots;
+    private final RevisionTimes times;
     private final ApplyLoop apply;
 
     /** The other parts of the member, which entries change too, or which wait for them. */
@@ -98,6 +100,7 @@ public final class StateMachine {
                 Math.max(environment.limits().loops().keptSegmentBytesMax(), quota.limitBytes()),
                 state.snapshotIndex(),
                 environment.clock().nanos());
+        times = new RevisionTimes(store.currentRevision(), store::compactedRevision, environment::wallClockMillis);
         apply = new ApplyLoop(
                 applier(config, others, meter, environment),
                 appliedIndex,
@@ -132,6 +135,7 @@ public final class StateMachine {
         AppliedStates states = others.replication().divergence().own();
         return (index, term) -> {
             states.applied(index, term);
+            times.applied(store.currentRevision());
             snapshots.onApplied(index, term);
             received.onApplied(index);
             leases.applied(term);
@@ -190,6 +194,10 @@ public final class StateMachine {
 
     public ResponseHeaders headers() {
         return headers;
+    }
+
+    public RevisionTimes times() {
+        return times;
     }
 
     public WatchHub watches() {

@@ -8,6 +8,7 @@ import dev.cairn.admin.diagnosis.MetricSamples;
 import dev.cairn.auth.AuthInfo;
 import dev.cairn.auth.Operation;
 import dev.cairn.member.access.Access;
+import dev.cairn.member.apply.RevisionTimes;
 import dev.cairn.member.request.EtcdErrors;
 import dev.cairn.member.request.MemberReports;
 import dev.cairn.member.request.MemberStatus;
@@ -39,6 +40,7 @@ import dev.cairn.proto.cairnpb.PrefixQuota;
 import dev.cairn.proto.cairnpb.QuotaListResponse;
 import dev.cairn.proto.cairnpb.QuotaUsage;
 import dev.cairn.proto.cairnpb.ReportRequest;
+import dev.cairn.proto.cairnpb.RevisionTimesResponse;
 import dev.cairn.proto.cairnpb.SearchRequest;
 import dev.cairn.proto.cairnpb.TimelineRequest;
 import dev.cairn.proto.cairnpb.TimelineResponse;
@@ -63,7 +65,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     /** The member that serves. */
     public record Local(
-            long id, String name, SharedStore store, MemberStatus status, Proposer proposer, Access access) {}
+            long id,
+            String name,
+            SharedStore store,
+            MemberStatus status,
+            Proposer proposer,
+            Access access,
+            RevisionTimes times) {}
 
     private final Local member;
     private final SharedStore store;
@@ -285,6 +293,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     @Override
     public void diagnose(NoArguments request, StreamObserver<Diagnosis> call) {
         diagnosis.diagnose(call);
+    }
+
+    @Override
+    public void revisionTimes(NoArguments request, StreamObserver<RevisionTimesResponse> call) {
+        Calls.answer(call, member.times().report());
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import java.util.function.Predicate;
 
 /**
  * Refuses requests that a learner does not serve: all except its status, serializable ranges and snapshots of its
@@ -44,12 +45,18 @@ public final class LearnerInterceptor implements ServerInterceptor {
                     ? next.startCall(call, metadata)
                     : ClientMetadata.refuse(call, EtcdError.NOT_SUPPORTED_FOR_LEARNER);
         }
-        return new SimpleForwardingServerCallListener<>(next.startCall(call, metadata)) {
+        return servingOnly(request -> !status.isLearner() || isServed(request), call, next.startCall(call, metadata));
+    }
+
+    /** Refuses the call at a request that is not served. */
+    static <Q> ServerCall.Listener<Q> servingOnly(
+            Predicate<Object> served, ServerCall<Q, ?> call, ServerCall.Listener<Q> service) {
+        return new SimpleForwardingServerCallListener<>(service) {
             private boolean refused;
 
             @Override
             public void onMessage(Q request) {
-                if (status.isLearner() && !isServed(request)) {
+                if (!served.test(request)) {
                     refused = true;
                     ClientMetadata.refuse(call, EtcdError.NOT_SUPPORTED_FOR_LEARNER);
                     return;

@@ -125,7 +125,7 @@ public final class UsageReport implements SpaceScan.Visitor {
      * prefix does not count as a level. For example, with the prefix {@code /app}, the key {@code /app/a/b/c} is in the
      * group {@code /app/a/} at depth 1, and in {@code /app/a/b/} at any greater depth.
      */
-    private static ByteString groupOf(ByteString key, int prefixBytes, String separator, long depth) {
+    public static ByteString groupOf(ByteString key, int prefixBytes, String separator, long depth) {
         String text = KeyText.raw(key.substring(0, Math.min(key.size(), prefixBytes + GROUP_PREFIX_BYTES_MAX)));
         int end = text.startsWith(separator, prefixBytes) ? prefixBytes + separator.length() : prefixBytes;
         for (long level = 0; level < depth; level++) {

@@ -91,6 +91,10 @@ public final class SelfObserver {
     private final Trends trends = new Trends();
     private final ServerConfig config;
     private final MemberCore core;
+    // An entry that was committed at a time. Once it is applied, the member has all writes up to that time.
+    private long awaitedIndex;
+    private long awaitedMillis;
+
     private long compactedRevision;
     private volatile long compactedNanos = startNanos;
 
@@ -172,6 +176,13 @@ public final class SelfObserver {
                         roster.repairing()),
                 wallMillis);
         timeline.observe(status.hasLeader(), wallMillis, System.nanoTime());
+        if (status.appliedIndex() >= awaitedIndex) {
+            core.stateMachine().times().confirm(awaitedMillis);
+            if (published.isDone() && status.hasLeader()) {
+                awaitedIndex = status.committedIndex();
+                awaitedMillis = wallMillis;
+            }
+        }
     }
 
     private static Set<Long> ids(List<Member> members, LongPredicate chosen) {

@@ -559,7 +559,7 @@ class DoctorTest {
     void shouldExplainFailuresByTheStateOfTheirOwnMember() {
         minute(2).addFailuresBuilder().setCount(500);
         vitals(3).setLeader(0);
- assertThat(kinds()).containsExactly("failing-requests", "member-cut-off");
+        assertThat(kinds()).containsExactly("failing-requests", "member-cut-off");
         vitals(2).setLeader(0);
         assertThat(diagnose(Detail.ROOT).getFindings(0).getEvidenceList())
                 .contains("effect: Requests fail on member2: 500 of 500 calls failed in the last 60 s");
@@ -623,9 +623,9 @@ class DoctorTest {
         vitals(2).setProcessorWaitPercent(900);
         assertThat(kinds()).isEmpty();
         slow(minute(1).getWritesBuilder());
-        assertThat(kinds()).containsExactly("member-starved", "slow-requests");
+        assertThat(kinds()).containsExactly("member-starved");
         link.setShortestTripMicros(200_000);
-        assertThat(kinds()).containsExactly("member-starved", "slow-requests");
+        assertThat(kinds()).containsExactly("member-starved");
         vitals(2).setProcessorWaitPercent(10);
         assertThat(kinds()).containsExactly("slow-network", "slow-requests");
         link(2, 1).setActive(true).setShortestTripMicros(2000);
@@ -659,10 +659,10 @@ class DoctorTest {
         }
         assertThat(kinds()).isEmpty();
         slow(window.getWritesBuilder());
-        assertThat(kinds())
-                .containsExactly("frequent-logins", "large-requests", "large-requests", "packet-loss");
+        assertThat(kinds()).containsExactly("frequent-logins", "large-requests", "large-requests", "packet-loss");
         window.addFailuresBuilder().setCount(500);
-        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).startsWith("CRITICAL: Clients of member1 log in again and again");
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT)))
+                .startsWith("CRITICAL: Clients of member1 log in again and again");
     }
 
     @Test
@@ -807,8 +807,7 @@ class DoctorTest {
                         "fragmented",
                         () -> report(2).setDbBytes(300_000_000)),
                 new Fault("cairnFinding", "full-queue", () -> vitals(2).addFullQueues("leases")),
-                new Fault(
-                        "cairnFinding", "member-damaged", () -> vitals(2).setScrubDamaged(true)),
+                new Fault("cairnFinding", "member-damaged", () -> vitals(2).setScrubDamaged(true)),
                 new Fault(
                         "cairnFinding",
                         "different-data",
@@ -967,7 +966,11 @@ class DoctorTest {
     @Test
     void shouldNameAMemberThatHasLostItsDiskUntilItIsBack() {
         for (int witness : new int[] {1, 3}) {
-            vitals(witness).addIncidentsBuilder().setText(Incident.PEER_DIRECTORY_DIFFERS.name()).setCount(1).setDetail("peer 2");
+            vitals(witness)
+                    .addIncidentsBuilder()
+                    .setText(Incident.PEER_DIRECTORY_DIFFERS.name())
+                    .setCount(1)
+                    .setDetail("peer 2");
         }
         assertThat(kinds()).isEmpty();
         silence(2);
@@ -979,9 +982,18 @@ class DoctorTest {
     void shouldBlameOnlyTheHistoryForAFullStoreOnABusyMachine() {
         usage.getTotalBuilder().setBytes(10).setHistoryBytes(990);
         for (int id = 1; id <= 3; id++) {
-            vitals(id).setProcessorWaitPercent(900).setRevision(5000).addAlarmsBuilder().setType("NOSPACE").setMember(1);
+            vitals(id)
+                    .setProcessorWaitPercent(900)
+                    .setRevision(5000)
+                    .addAlarmsBuilder()
+                    .setType("NOSPACE")
+                    .setMember(1);
             report(id).setDbBytesInUse(100_000_000);
-            minute(id).setFailedProposals(500).addFailuresBuilder().setText(EtcdError.NO_SPACE.message()).setCount(500);
+            minute(id)
+                    .setFailedProposals(500)
+                    .addFailuresBuilder()
+                    .setText(EtcdError.NO_SPACE.message())
+                    .setCount(500);
         }
         assertThat(only("nospace", Severity.CRITICAL)).contains("history takes most of the space");
     }
@@ -1014,7 +1026,9 @@ class DoctorTest {
         report(3).getBackupsBuilder().setNewestSeenSeconds(NOW_SECONDS - 100);
         assertThat(kinds()).as("the newest backup may not be visible yet").isEmpty();
         report(1).getBackupsBuilder().setLastSuccessSeconds(NOW_SECONDS - 100);
-        assertThat(only("unshared-backups", Severity.WARNING)).contains("member2 does not see").doesNotContain("member3");
+        assertThat(only("unshared-backups", Severity.WARNING))
+                .contains("member2 does not see")
+                .doesNotContain("member3");
         report(1).getBackupsBuilder().setUploadWindowSeconds(60);
         assertThat(kinds()).as("with a bucket").isEmpty();
     }

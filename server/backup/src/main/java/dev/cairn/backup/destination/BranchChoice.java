@@ -69,6 +69,14 @@ public final class BranchChoice {
         return Coverage.of(downloads.usable(branch.files(), true, placeOf(branch)), downloads);
     }
 
+    /**
+     * Passes on what a branch has archived after a revision, or from somewhat before a time, and returns the last
+     * revision that it has reached.
+     */
+    public long readArchive(Branch branch, Target start, ArchiveVisitor visitor) throws IOException {
+        return new ArchiveWalk(downloads, visitor).run(downloads.usable(branch.files(), true, placeOf(branch)), start);
+    }
+
     /** Replaces the paths of downloaded files in a message with the places that they were downloaded from. */
     public String describe(String message) {
         return message.replace(root.toString(), source.topPlace());

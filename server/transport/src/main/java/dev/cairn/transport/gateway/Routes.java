@@ -90,6 +90,7 @@ final class Routes {
         BY_PATH.put("/v3/cairn/overview", AdminGrpc.getOverviewMethod());
         BY_PATH.put("/v3/cairn/diagnose", AdminGrpc.getDiagnoseMethod());
         BY_PATH.put("/v3/cairn/timeline", AdminGrpc.getTimelineMethod());
+        BY_PATH.put("/v3/cairn/revisiontimes", AdminGrpc.getRevisionTimesMethod());
         BY_PATH.put("/v3/cairn/clients", AdminGrpc.getClientsMethod());
         BY_PATH.put("/v3/cairn/events", AdminGrpc.getEventsMethod());
     }
