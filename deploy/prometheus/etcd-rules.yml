@@ -1,6 +1,7 @@
 # Alerts for a cluster. Names, expressions, durations and severities are those of etcd 3.7, so existing runbooks and
-# silences still apply; only the descriptions differ. The label "job" is the name of the cluster. The group "cairn"
-# has one alert for all findings of the doctor. The annotation "runbook" is a path in the distribution.
+# silences still apply; only the descriptions and one expression differ. The label "job" is the name of the cluster.
+# The group "cairn" has one alert for all findings of the doctor. The annotation "runbook" is a path in the
+# distribution.
 groups:
   - name: etcd
     rules:
@@ -142,15 +143,16 @@ groups:
           summary: Commits of the database are slow.
           description: 'One in a hundred commits of the database takes {{ $value }}s or more at {{ $labels.instance }} of the cluster "{{ $labels.job }}".'
           runbook: docs/operate/runbooks.md#slow-disk
+      # Unlike etcd's rule, this leaves out the free pages, as Cairn's quota does.
       - alert: etcdDatabaseQuotaLowSpace
         expr: |
-          (last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[5m]) / last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd.*"}[5m]))*100 > 95
+          (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[5m]) / last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd.*"}[5m]))*100 > 95
         for: 10m
         labels:
           severity: critical
         annotations:
           summary: The database is nearly full.
-          description: 'The database takes {{ $value }}% of its quota at {{ $labels.instance }} of the cluster "{{ $labels.job }}"; when it is full, writes are refused. Compact and defragment, or raise the quota.'
+          description: 'The database takes {{ $value }}% of its quota at {{ $labels.instance }} of the cluster "{{ $labels.job }}"; when it is full, writes are refused. Compact, or raise the quota.'
           runbook: docs/operate/runbooks.md#nospace
       - alert: etcdExcessiveDatabaseGrowth
         expr: |

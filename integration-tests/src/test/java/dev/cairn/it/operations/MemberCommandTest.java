@@ -65,7 +65,7 @@ class MemberCommandTest {
             assertRefused("wait --wait=0s" + endpoints, lost.clientUrl());
             for (String question : List.of(byProcess, "ok-to-stop m1" + endpoints)) {
                 Command.Result answer = member(question);
-                assertThat(answer.out()).contains("Do not stop", "First bring back " + oldId);
+                assertThat(answer.out()).contains("Do not stop", "No read has succeeded at " + oldId);
                 assertThat(answer.exit()).isEqualTo(2);
             }
             assertThat(member("ok-to-stop m2" + endpoints).success()).contains("It is safe");
@@ -117,6 +117,7 @@ class MemberCommandTest {
                     .withFlags(cluster.flags(2, "new", "--force-new-cluster"))
                     .start();
             lost.await("its promotion", Machine.LIMIT, () -> lost.log().contains("this member votes"));
+            assertThat(member("ok-to-stop --pid=" + lost.pid()).success()).contains("It is safe to stop m2");
             assertThat(member("wait" + endpoints).success().lines())
                     .hasSize(3)
                     .allMatch(line -> line.endsWith("serves."));

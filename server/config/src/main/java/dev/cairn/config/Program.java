@@ -21,7 +21,8 @@ public enum Program {
                     + " --peer-urls, --user, --write-out"),
     ETCDUTL(
             "the tool for operators",
-            "audit, backup, check, defrag, doctor, dump, export, hashkv, member, preflight, quota, recover, snapshot, top",
+            "audit, backup, check, defrag, doctor, dump, export, hashkv, log, member, preflight, quota, recover, snapshot, top,"
+ + " undo",
             "--bump-revision, --mark-compacted, --skip-hash-check, --to-revision, --to-time");
 
     private final String role;

@@ -16,28 +16,22 @@ final class ScrapeTargets {
     private ScrapeTargets() {}
 
     static String json(List<Member> members, int metricsPort) {
-        List<String> onOwnHosts = members.stream()
-                .flatMap(member -> member.peerUrls().stream().limit(1))
-                .map(url -> address(url).replaceFirst(":\\d+$", "") + ":" + metricsPort)
-                .distinct()
-                .toList();
-        List<String> targets = onOwnHosts.size() == members.size()
-                ? onOwnHosts
-                : members.stream()
-                        .flatMap(member -> member.clientUrls().stream().limit(1))
-                        .map(ScrapeTargets::address)
-                        .toList();
-        return new JsonWriter()
-                .beginArray()
-                .beginObject()
-                .name("targets")
-                .strings(targets)
-                .endObject()
-                .endArray()
-                .toString();
+        JsonWriter json = new JsonWriter().beginArray();
+        for (Member member : members) {
+            boolean sharesHost = members.stream()
+                    .anyMatch(other -> other.id() != member.id() && other.started() && host(other).equals(host(member)));
+            if (!sharesHost) {
+                json.beginObject().name("targets").strings(List.of(host(member) + ":" + metricsPort)).endObject();
+            } else if (!member.clientUrls().isEmpty()) {
+                String[] url = member.clientUrls().getFirst().split("://", 2);
+                json.beginObject().name("targets").strings(List.of(url[url.length - 1]));
+                json.name("labels").beginObject().field("__scheme__", url[0]).endObject().endObject();
+            }
+        }
+        return json.endArray().toString();
     }
 
-    private static String address(String url) {
-        return url.substring(url.indexOf("://") + "://".length());
+    private static String host(Member member) {
+        return member.peerUrls().stream().findFirst().orElse("").replaceAll("^\\w+://|:\\d+$", "");
     }
 }

@@ -8,6 +8,7 @@ import dev.cairn.member.request.Proposer;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.store.SharedStore;
+import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.ReportRequest;
 import dev.cairn.proto.etcdserverpb.CompactionRequest;
@@ -110,7 +111,7 @@ public final class EarlyCompaction {
         long limit = members.stream()
                 .filter(MemberOverview::hasReport)
                 .mapToLong(member -> member.getReport().getCompactableRevision())
-                .reduce(store.currentRevision(), Math::min);
+                .reduce(Math.min(store.currentRevision(), archived(members)), Math::min);
         if (limit <= Math.max(compacted, scannedInVain)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -129,6 +130,16 @@ public final class EarlyCompaction {
         return isNeeded() && store.compactedRevision() == compacted
                 ? compact(history.revisionThatFrees(store.chargedBytes() - (long) (GOAL_SHARE * quotaBytes)))
                 : CompletableFuture.completedFuture(null);
+    }
+
+    /** Whichever member writes next goes on from there. No member holds that revision while the role moves. */
+    private static long archived(List<MemberOverview> members) {
+        return members.stream()
+                .map(member -> member.getReport().getBackups())
+                .filter(BackupStatus::getArchives)
+                .mapToLong(BackupStatus::getArchiveRevision)
+                .max()
+                .orElse(Long.MAX_VALUE);
     }
 
     private CompletableFuture<Void> compact(long revision) {

@@ -36,7 +36,7 @@ final class BackupRules {
         for (MemberOverview member : cluster.members()) {
             // If nobody writes, the leader should.
             boolean responsible = anyWrites ? backups(member).getWriting() : member.getId() == cluster.leader();
-            Stream.of(responsible ? stale(cluster, member) : unable(member), fork(member), gap(member))
+            Stream.of(responsible ? stale(cluster, member) : unable(cluster, member), fork(member), gap(member))
                     .flatMap(Optional::stream)
                     .forEach(finding -> findings.add(finding.addMembers(member.getId())));
         }
@@ -93,10 +93,15 @@ final class BackupRules {
         return member.getReport().getBackups();
     }
 
-    private static Optional<Finding.Builder> unable(MemberOverview member) {
+    private static Optional<Finding.Builder> unable(ClusterReports cluster, MemberOverview member) {
         String name = Texts.name(member);
         List<String> evidence = new ArrayList<>();
-        if (backups(member).getKeyMissing()) {
+        if (member.hasReport() && !member.getLearner() && !member.getReport().hasBackups()) {
+            // Backups that only a replica writes are a choice.
+            cluster.membersThat(other -> !other.getLearner() && other.getReport().hasBackups()).stream()
+                    .limit(1)
+                    .forEach(other -> evidence.add(name + " has no --backup-dir, unlike " + Texts.name(other)));
+        } else if (backups(member).getKeyMissing()) {
             evidence.add(keyMissing(member));
         } else if (!backups(member).getFailure().isEmpty()) {
             evidence.add(name + " cannot write backups" + reason(member));

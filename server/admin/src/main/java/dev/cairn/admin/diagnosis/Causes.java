@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -40,6 +41,9 @@ final class Causes {
     /** The kinds that several members or rules can report. Such findings about the same members are joined. */
     private static final Set<FindingKind> JOINED =
             Set.of(FEW_DESCRIPTORS, MEMBER_DAMAGED, MEMBER_STUCK, LOST_DIRECTORY);
+
+    /** These are about the cluster, whichever members report them. */
+    private static final Set<FindingKind> JOINED_FOR_ALL = Set.of(FindingKind.STALE_BACKUPS, FindingKind.HISTORY_CUT);
 
     /** What keeps a cluster from having a leader, the most specific first. */
     private static final List<FindingKind> OF_NO_LEADER = List.of(
@@ -71,18 +75,20 @@ final class Causes {
 
     private Causes() {}
 
-    /** @param sorted the most severe first */
+    /** @param sorted the most severe first. They may have been related before, by the member that has found them. */
     static List<Finding> related(List<Finding> sorted) {
+        if (sorted.stream().anyMatch(finding -> rank(finding) < 0)) {
+            return sorted;
+        }
         List<Finding.Builder> findings = joined(sorted);
         // Effects come after their causes in the enum, so this passes a chain of them on to its first cause.
-        List<Finding.Builder> effectsFirst = findings.stream()
-                .sorted(Comparator.comparing(FindingKind::of, Comparator.reverseOrder()))
-                .toList();
-        for (Finding.Builder effect : effectsFirst) {
+        findings.sort(Comparator.comparing(FindingKind::of, Comparator.reverseOrder()));
+        for (Iterator<Finding.Builder> effects = findings.iterator(); effects.hasNext(); ) {
+            Finding.Builder effect = effects.next();
             if (FindingKind.of(effect) != NO_LEADER) {
                 causesOf(effect, findings).findFirst().ifPresent(cause -> {
                     absorb(cause, effect);
-                    findings.remove(effect);
+                    effects.remove();
                 });
             }
         }
@@ -91,7 +97,7 @@ final class Causes {
         findings.stream()
                 .filter(each -> FindingKind.of(each) == NO_LEADER)
                 .forEach(effect -> causesOf(effect, findings).forEach(cause -> {
-                    effect.addEvidence("likely cause: " + cause.getSummary());
+                    addOnce(effect, "likely cause: " + cause.getSummary());
                     cause.setSeverity(effect.getSeverity());
                 }));
         return findings.stream().map(Finding.Builder::build).sorted(ORDER).toList();
@@ -112,15 +118,26 @@ final class Causes {
         List<Finding.Builder> joined = new ArrayList<>();
         for (Finding finding : sorted) {
             joined.stream()
-                    .filter(earlier -> JOINED.contains(FindingKind.of(finding))
-                            && earlier.getKind().equals(finding.getKind())
-                            && earlier.getMembersList().equals(finding.getMembersList()))
+                    .filter(earlier -> earlier.getKind().equals(finding.getKind()))
+                    .filter(earlier -> JOINED_FOR_ALL.contains(FindingKind.of(finding))
+                            || (JOINED.contains(FindingKind.of(finding)) && earlier.getMembersList().equals(finding.getMembersList())))
                     .findAny()
                     .ifPresentOrElse(
-                            earlier -> earlier.addAllEvidence(finding.getEvidenceList()),
+                            earlier -> join(earlier, finding),
                             () -> joined.add(finding.toBuilder()));
         }
         return joined;
+    }
+
+    private static void join(Finding.Builder earlier, Finding later) {
+        later.getEvidenceList().forEach(line -> addOnce(earlier, line));
+        later.getMembersList().stream().filter(id -> !earlier.getMembersList().contains(id)).forEach(earlier::addMembers);
+    }
+
+    private static void addOnce(Finding.Builder finding, String evidence) {
+        if (!finding.getEvidenceList().contains(evidence)) {
+            finding.addEvidence(evidence);
+        }
     }
 
     /** The findings of the most specific kind that explains the effect. A notice explains only a missing leader. */
@@ -139,7 +156,13 @@ final class Causes {
             case MEMBER_DOWN -> ofKinds(List.of(LOST_DIRECTORY), own);
             case MEMBER_STUCK -> ofKinds(List.of(SLOW_DISK), own);
             case MEMBER_BEHIND -> ofKinds(List.of(NETWORK_CUT, SLOW_DISK, MEMBER_STUCK), own);
-            case NETWORK_CUT -> ofKinds(List.of(DIFFERENT_DATA, FAILING_DNS, LOST_DIRECTORY), own);
+            case NETWORK_CUT ->
+                Stream.concat(
+                        ofKinds(List.of(DIFFERENT_DATA, FAILING_DNS, REFUSED_CERTIFICATE, LOST_DIRECTORY), own),
+                        own.stream().filter(IncidentRules::isOfPeerHandshakes));
+            case FAILING_TLS ->
+                IncidentRules.isOfPeerHandshakes(effect) ? ofKinds(List.of(REFUSED_CERTIFICATE), all) : Stream.empty();
+            case HISTORY_CUT -> ofKinds(List.of(NOSPACE), all);
             case MEMBER_CUT_OFF ->
                 ofKinds(List.of(DIFFERENT_DATA, FAILING_DNS, REFUSED_CERTIFICATE, LOST_DIRECTORY, NETWORK_CUT), own);
             case NO_COMPACTION -> ofKinds(List.of(NOSPACE, LOW_SPACE, FAST_GROWTH), all);
@@ -149,7 +172,7 @@ final class Causes {
 
     private static void absorb(Finding.Builder cause, Finding.Builder effect) {
         cause.setSeverity(Collections.max(List.of(cause.getSeverity(), effect.getSeverity())))
-                .addEvidence("effect: " + effect.getSummary() + ": " + effect.getEvidence(0));
+                .addEvidence("effect: " + effect.getSummary() + (effect.getEvidenceCount() == 0 ? "" : ": " + effect.getEvidence(0)));
         effect.getEvidenceList().stream()
                 .filter(line -> line.startsWith("effect: "))
                 .forEach(cause::addEvidence);

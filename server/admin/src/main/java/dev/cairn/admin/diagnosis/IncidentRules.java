@@ -4,6 +4,7 @@ import dev.cairn.incident.Incident;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.proto.cairnpb.Finding;
 import dev.cairn.proto.cairnpb.Finding.Severity;
+import dev.cairn.proto.cairnpb.FindingOrBuilder;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.cairnpb.Tally;
 import java.util.ArrayList;
@@ -21,14 +22,20 @@ final class IncidentRules {
      */
     private record Rule(long least, FindingKind kind, Severity severity, String summary) {}
 
+    private static final String PEER_HANDSHAKES = "TLS of peers fails at ";
+
     private IncidentRules() {}
+
+    static boolean isOfPeerHandshakes(FindingOrBuilder finding) {
+        return finding.getSummary().startsWith(PEER_HANDSHAKES);
+    }
 
     private static Rule ruleOf(Incident incident) {
         return switch (incident) {
             case OUT_OF_DESCRIPTORS ->
                 critical(FindingKind.FEW_DESCRIPTORS, "Member %s refuses connections: it has no file descriptors left");
             case CLIENT_HANDSHAKE_FAILED -> warning(3, FindingKind.FAILING_TLS, "TLS of clients fails at %s");
-            case PEER_HANDSHAKE_FAILED -> warning(3, FindingKind.FAILING_TLS, "TLS of peers fails at %s");
+            case PEER_HANDSHAKE_FAILED -> warning(3, FindingKind.FAILING_TLS, PEER_HANDSHAKES + "%s");
             case TLS_RELOAD_FAILED -> warning(1, FindingKind.FAILING_TLS, "Member %s cannot load its TLS files");
             case PEER_CLOCK_DIFFERS -> warning(3, FindingKind.CLOCK_DRIFT, "A peer's clock differs from %s's");
             case RESPONSES_DROPPED -> warning(1, FindingKind.FULL_QUEUE, "Member %s drops responses");

@@ -94,7 +94,7 @@ public final class Views {
         }
         return best.toBuilder()
                 .clearFindings()
-                .addAllFindings(Doctor.sorted(findings))
+                .addAllFindings(Causes.related(Doctor.sorted(findings)))
                 .clearMembers()
                 .addAllMembers(members.values())
                 .build();

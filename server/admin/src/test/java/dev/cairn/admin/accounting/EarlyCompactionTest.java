@@ -8,6 +8,7 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.proto.cairnpb.BackupStatus;
 import dev.cairn.proto.cairnpb.MemberOverview;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.util.List;
@@ -28,7 +29,8 @@ class EarlyCompactionTest {
 
     private final List<Long> proposed = new CopyOnWriteArrayList<>();
     private long compactable = Long.MAX_VALUE;
-    private boolean leads = true;
+    private final BackupStatus.Builder backups = BackupStatus.newBuilder();
+ private boolean leads = true;
 
     /** Writes values to so many keys in turn, until the store uses this share of the quota. */
     private void fill(int keys, double share) throws KvException {
@@ -45,7 +47,7 @@ class EarlyCompactionTest {
     private List<Long> round() {
         proposed.clear();
         MemberOverview.Builder writer = MemberOverview.newBuilder();
-        writer.getReportBuilder().setCompactableRevision(compactable);
+        writer.getReportBuilder().setCompactableRevision(compactable).setBackups(backups);
         List<MemberOverview> members = List.of(writer.build(), MemberOverview.getDefaultInstance());
         try (ExecutorService scans = Executors.newSingleThreadExecutor()) {
             new EarlyCompaction(
@@ -80,6 +82,13 @@ class EarlyCompactionTest {
         assertThat(round()).containsExactly(12L);
         compactable = 0;
         assertThat(round()).isEmpty();
+    }
+
+    @Test
+    void shouldKeepWhatIsNotArchivedWhileNoMemberWrites() throws KvException {
+        fill(1, 0.95);
+        backups.setArchives(true).setWriting(false).setArchiveRevision(15);
+        assertThat(round()).containsExactly(15L);
     }
 
     @Test

@@ -1034,6 +1034,16 @@ class DoctorTest {
     }
 
     @Test
+    void shouldGiveOneFindingForAllVotersThatCouldNotWriteBackups() {
+        report(1).getBackupsBuilder().setWriting(true);
+        report(2).getBackupsBuilder().setFailure("permission denied");
+        assertThat(only("stale-backups", Severity.WARNING)).contains("permission denied", "member3 has no --backup-dir");
+        report(2).clearBackups();
+        row(1).setLearner(true);
+        assertThat(kinds()).as("only a replica writes them").isEmpty();
+    }
+
+    @Test
     void shouldReportDeletedFiles() {
         vitals(2).setFilesDeleted(true);
         assertThat(only("files-deleted", Severity.CRITICAL)).contains("member2");

@@ -288,17 +288,12 @@ public final class ScheduledBackups implements Duty, AutoCloseable {
     }
 
     /**
-     * The highest revision up to which a compaction removes nothing that this member has yet to write, or would write
-     * if it took over now. Any thread.
+     * The highest revision up to which a compaction removes nothing that this member is reading for a backup, or would
+     * upload again if the writer's machine were lost. Any thread.
      */
     public long compactableRevision() {
         long unpinned = host.store().compactableDespite(HistoryHolder.BACKUP);
-        if (archive == null) {
-            return unpinned;
-        }
-        // An archive that cannot begin pins nothing.
-        long archived = role.writing() == null ? Long.MAX_VALUE : (long) metrics.archiveRevision.value();
-        return Math.min(Math.min(unpinned, archived), recent.get());
+        return archive == null || uploads == null ? unpinned : Math.min(unpinned, recent.get());
     }
 
     /** Returns this member's backup status for a report, and learns the timelines in the request. Never blocks. */

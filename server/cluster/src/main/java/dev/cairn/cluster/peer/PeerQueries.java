@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -136,12 +137,15 @@ public final class PeerQueries {
                 versions != null ? CompletableFuture.completedFuture(versions) : versionsLater(member, at + 1, limit));
     }
 
-    /** Whether a member of the cluster completes a linearizable read at the URL. Does not block. */
+    /** Whether a member of the cluster completes a linearizable read at the URL. Fails for etcd 3.4. Does not block. */
     public CompletableFuture<Boolean> serves(String url, long clusterId, Duration limit) {
         return client.get(url, BARRIER, limit)
-                .handle((reply, _) -> reply != null
-                        && reply.status() == 200
-                        && MemberIdentity.hex(clusterId).equals(reply.header(CLUSTER_ID)));
+                .handle((reply, _) -> {
+                    if (reply != null && reply.status() == 404) {
+                        throw new CompletionException(new IOException(url + " cannot be asked there; use --endpoints"));
+                    }
+                    return reply != null && reply.status() == 200 && MemberIdentity.hex(clusterId).equals(reply.header(CLUSTER_ID));
+                });
     }
 
     /** Whether any of the members reports that the cluster is being downgraded. Blocks. */

@@ -33,7 +33,7 @@ public record MemberSelector(List<String> words, String expectedName) {
                     && !member.getName().isEmpty()
                     && !member.getName().equals(expectedName)) {
                 throw new IOException(this + " belongs to member " + describe(member) + ", but the settings name "
-                        + expectedName + "; correct them, or remove that member by its ID");
+                        + expectedName + "; correct them, or name that member by its ID");
             }
         }
         return found.stream().findFirst();

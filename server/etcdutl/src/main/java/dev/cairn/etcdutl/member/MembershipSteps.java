@@ -217,9 +217,8 @@ public final class MembershipSteps {
     }
 
     /** Makes one attempt. The list of members needs no quorum. */
-    public StopVerdict okToStop(MemberSelector selector) throws IOException, InterruptedException {
-        MemberListResponse cluster = retries.run(endpoint -> ofMember(
-                endpoints.call(endpoint, members -> members.memberList(MemberListRequest.getDefaultInstance()))));
+    public StopVerdict okToStop(MemberSelector selector) throws IOException {
+        MemberListResponse cluster = anyList();
         Set<Long> serving = Stream.concat(
                         voters(cluster.getMembersList()).stream().flatMap(voter -> clientUrls(voter).stream()),
                         endpoints.all().stream())
@@ -229,6 +228,18 @@ public final class MembershipSteps {
                 .map(ResponseHeader::getMemberId)
                 .collect(Collectors.toSet());
         return StopVerdict.of(selector, cluster.getMembersList(), serving);
+    }
+
+    private MemberListResponse anyList() throws IOException {
+        List<String> failures = new ArrayList<>();
+        for (String endpoint : endpoints.all()) {
+            try {
+                return ofMember(endpoints.call(endpoint, members -> members.memberList(MemberListRequest.getDefaultInstance())));
+            } catch (StatusRuntimeException e) {
+                failures.add(endpoint + ": " + endpoints.reason(e.getStatus()));
+            }
+        }
+        throw new IOException(String.join("; ", failures));
     }
 
     /** Waits until each voter has served a linearizable request at one of its client URLs or at an endpoint. */

@@ -7,6 +7,7 @@ import dev.cairn.config.CommandLine;
 import dev.cairn.config.EtcdUrl;
 import dev.cairn.config.Outcome;
 import dev.cairn.config.ServerConfig;
+import dev.cairn.gotext.GoErrors;
 import dev.cairn.proto.etcdserverpb.Member;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,20 +30,33 @@ import java.util.stream.Stream;
  * certificate, a package's script can ask the cluster without any settings of its own. Immutable.
  */
 public record RunningServer(ServerConfig config) {
-    private static final String MAIN_CLASS = "dev.cairn.server.Main";
+    /** The other settings may be those of a JVM, or of a release of etcd that had more flags. */
+    private static final Pattern NEEDED = Pattern.compile(
+            "(--?|ETCD_)(name|config.file|peer.[\\w-]+|listen.peer.urls|initial.(advertise.peer.urls|cluster))(=.*)?",
+            Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
+
     private static final Duration LIMIT = Duration.ofSeconds(7);
 
     public static RunningServer of(long pid) throws IOException {
         Path process = Path.of("/proc", Long.toString(pid));
         List<String> words = entries(process.resolve("cmdline"));
-        List<String> flags = words.subList(Math.max(0, words.indexOf(MAIN_CLASS)) + 1, words.size());
+        List<String> flags = new ArrayList<>();
+        boolean isNeeded = false;
+        for (String word : words) {
+            // A word without a dash is the value of the flag before it.
+            isNeeded = word.startsWith("-") ? NEEDED.matcher(word).matches() : isNeeded;
+            if (isNeeded) {
+                flags.add(word);
+            }
+        }
         Map<String, String> variables = entries(process.resolve("environ")).stream()
-                .map(entry -> entry.split("=", 2))
+                .filter(NEEDED.asMatchPredicate())
+.map(entry -> entry.split("=", 2))
                 .filter(pair -> pair.length == 2)
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1], (first, _) -> first));
         return switch (CommandLine.read(flags, variables)) {
             case Outcome.Start start -> new RunningServer(start.config());
-            case Outcome.Exit exit -> throw new IOException("process " + pid + " is no server: " + exit.reason());
+            case Outcome.Exit exit -> throw new IOException("cannot read the settings of process " + pid + ", whose working directory is " + process.resolve("cwd") + ": " + exit.reason());
         };
     }
 
@@ -82,7 +97,11 @@ public record RunningServer(ServerConfig config) {
                         .addAllPeerURLs(member.peerUrls())
                         .build());
             }
-            reads.forEach(CompletableFuture::join);
+            try {
+                CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new)).get();
+            } catch (ExecutionException e) {
+                throw new IOException(GoErrors.text(e), e);
+            }
             return StopVerdict.of(selector, members, serving);
         }
     }
