@@ -100,7 +100,7 @@ class DoctorFaultsTest {
                                 cluster -> {
                                     cluster.addLearner(
                                             ours(),
-                                            flags(cluster.member(0).directory().getParent())
+                                            flags(backups(cluster))
                                                     .toArray(String[]::new));
                                     cluster.changeUntilDone("member", "remove", cluster.id(2));
                                     cluster.member(2).kill();
@@ -119,8 +119,8 @@ class DoctorFaultsTest {
         return cluster.member(0).directory().resolveSibling("backups");
     }
 
-    private static List<String> flags(Path directory) {
-        return List.of("--quota-backend-bytes=4000000", "--backup-dir=" + directory.resolve("backups"));
+    private static List<String> flags(Path backups) {
+        return List.of("--quota-backend-bytes=4000000", "--backup-dir=" + backups);
     }
 
     private static void loseDisk(ProcessCluster cluster) {
@@ -138,7 +138,7 @@ class DoctorFaultsTest {
                 "--initial-advertise-peer-urls=" + lost.peerUrl(),
                 "--data-dir=" + lost.dataDirectory());
         lost.withFlags(cluster.flags(
-                        2, "existing", flags(lost.directory().getParent()).toArray(String[]::new)))
+                        2, "existing", flags(backups(cluster)).toArray(String[]::new)))
                 .start();
     }
 
@@ -171,9 +171,9 @@ class DoctorFaultsTest {
     @ParameterizedTest(name = "{0}, starved: {1}")
     @MethodSource("faults")
     void shouldNameTheFaultFirstAndEndItByItsAdvice(Fault fault, boolean starved) throws Exception {
-        Files.createDirectory(directory.resolve("backups"));
+        Path backups = Files.createDirectory(directory.resolve("backups"));
         try (ProcessCluster cluster = ProcessCluster.bootstrap(
-                directory, flags(directory), ServerProcess::withFailPoints, ours(), ours(), ours())) {
+                directory, flags(backups), ServerProcess::withFailPoints, ours(), ours(), ours())) {
             cluster.makeLeader(0);
             for (int loop = 0; starved && loop < 3 * Runtime.getRuntime().availableProcessors(); loop++) {
                 loops.add(Command.start(List.of("sh", "-c", "while :; do :; done")));

@@ -53,6 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Goal: {@code etcdutl undo} and {@code log} keep the promises of {@code docs/operate/undo.md}, on Cairn and on etcd. */
 @Timeout(300)
+@SuppressWarnings("NullAway.Init") // Each test starts the server.
 class UndoTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

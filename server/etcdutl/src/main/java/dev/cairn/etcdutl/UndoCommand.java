@@ -85,7 +85,7 @@ final class UndoCommand implements Callable<Integer> {
             return sources.run(cluster, keys, progress, past -> {
                 long planned = plannedAt.orElse(past.revision());
                 try (UndoPlan plan = UndoPlan.of(past, keys, target, planned, deletesNew)) {
-                    progress.close();
+                    progress.endLine();
                     String command = command(plan.revision(), planned, deletesNew, true) + " --yes";
                     report.plan(KeyText.of(keys), plan, planned, deletesNew);
                     if (acts && plan.writes() > 0) {
@@ -130,7 +130,7 @@ final class UndoCommand implements Callable<Integer> {
             } catch (EtcdException | IOException e) {
                 failure = String.valueOf(e.getMessage());
             }
-            progress.close();
+            progress.endLine();
             boolean isDone =
                     writer.left() + writer.tally(UndoWriter.Outcome.UNKNOWN).count() == 0;
             report.result(

@@ -54,9 +54,13 @@ public final class ProgressLine implements WorkProgress, DatabaseExport.Progress
         at("writing", bytes, allBytes);
     }
 
-    /** Ends the line. The next update starts a new one. */
     @Override
-    public void close() {
+ public void close() {
+ endLine();
+ }
+
+ /** Ends the line. The next update starts a new one. */
+    public void endLine() {
         if (shown) {
             shown = false;
             out.println();
