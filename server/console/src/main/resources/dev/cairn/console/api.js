@@ -52,6 +52,8 @@ function errorOf({ code, message }, request) {
   const read = request.prefix ?? request.key ?? request.create_request?.key;
   if (code === PERMISSION_DENIED && read !== undefined) {
     message += `; this needs the right to read ${keyText(decode(read)) || "all keys"}`;
+  } else if (code === PERMISSION_DENIED && (request.ID || request.success)) {
+    message += "; this needs the right to write all its keys, and all keys of a lease that it names";
   }
   const isFull = message === NO_SPACE;
   const text = session.trouble && NEEDS_QUORUM.test(message) ? `${session.trouble} (${message})` : message;

@@ -11,7 +11,7 @@ import { closeAll, guardUnload } from "./dialog.js";
 import { data, fill, h } from "./dom.js";
 import * as events from "./events.js";
 import { button } from "./forms.js";
-import { explainReadOnly, withoutRights } from "./hints.js";
+import { explainReadOnly, notOffered, withoutRights } from "./hints.js";
 import * as keys from "./keys.js";
 import * as leases from "./leases.js";
 import { live, reloadAll } from "./live.js";
@@ -61,6 +61,7 @@ function draw(identity, signal) {
   const query = current.hash === name ? location.hash.slice(name.length) : "";
   return [
     !user.usesKeys() && withoutRights(),
+    tabs.filter((tab) => tab.hash === name && tab.hidden).map(notOffered),
     VIEWS[current.hash.slice(1)].show(Object.fromEntries(new URLSearchParams(query)), signal),
   ];
 }

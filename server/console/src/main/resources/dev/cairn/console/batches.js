@@ -59,7 +59,7 @@ export async function ifStored(pairs, signal) {
 }
 
 /**
- * Writes many {key, value, lease, seen}, each as by ifUnchanged(). It remembers what became of each, so that a further
+ * Writes many {key, value, lease, seen}, each as by ifUnchanged(). A key keeps its lease. It remembers what became of each, so that a further
  * attempt continues the last one, and finds out about the writes that got no answer.
  */
 export class BulkWrite {
@@ -96,7 +96,8 @@ export class BulkWrite {
         await this.#send(batch, attempt);
       }
     } catch (error) {
-      throw error.needsLogin ? error : this.#failure(error.message, !error.isRefusal);
+      const { message, isRefusal, needsLogin } = error;
+      throw Object.assign(this.#failure(message, !isRefusal || needsLogin), { needsLogin });
     }
     if (this.#open.size > 0) {
       throw this.#failure("The member has refused keys.", true);
@@ -107,7 +108,7 @@ export class BulkWrite {
   async #send(batch, attempt) {
     const values = await this.#valuesOf(batch, attempt.job.signal);
     const success = batch.map(({ key, lease, seen }, i) => ({
-      request_txn: ifUnchanged(key, seen, { request_put: { key, value: values[i], lease } }),
+      request_txn: ifUnchanged(key, seen, { request_put: { key, value: values[i], ignore_lease: !!lease } }),
     }));
     try {
       const { responses } = await attempt.job.write("kv/txn", { success }, async () => {
@@ -149,14 +150,16 @@ export class BulkWrite {
 
   #failure(reason, canContinue) {
     const unknown = this.#inDoubt.size;
-    const counts = [
+    const numbers = [
       `${counted(this.written, "key")} written`,
       unknown > 0 && `${count(unknown)} unknown`,
       `${count(this.#total - this.written - unknown)} not written`,
     ];
+    const counts = `${numbers.filter(Boolean).join(", ")}.`;
     const refusal = ([{ key }, why]) => h("li", {}, keyName(decode(key)), ": ", prose(why));
-    const text = `${reason.replace(/\.$/, "")}. ${counts.filter(Boolean).join(", ")}.${canContinue ? " Another attempt continues this one." : ""}`;
+    const text = `${reason.replace(/\.$/, "")}. ${counts}${canContinue ? " Another attempt continues this one." : ""}`;
     return Object.assign(new Error(text), {
+      counts,
       outcome: unknown > 0 ? UNKNOWN : this.written > 0 ? PARTLY_DONE : NOT_DONE,
       details: h("ul", {}, [...this.#refused].slice(0, REFUSALS_MAX).map(refusal)),
     });

@@ -1,10 +1,9 @@
 // Runs every change: its review, its progress, a Cancel that stops it, and its outcome. The outcome is "done" only after
 // an answer that says so, and "not done" only if no write of the dialog has gone without an answer.
 
-import { call } from "./api.js";
+import { call, session } from "./api.js";
 import { ask, Dialog } from "./dialog.js";
-import { data, h, meter, muted, notify, prose } from "./dom.js";
-import { count } from "./format.js";
+import { data, h, muted, notify, prose } from "./dom.js";
 import { field } from "./forms.js";
 import { reloadAll } from "./live.js";
 
@@ -67,29 +66,27 @@ class Job {
   /** A later attempt continues this one, so the user's choices are locked. */
   progress(done, total) {
     this.#dialog.lock();
-    this.#dialog.report(muted(meter(done, total, "Progress", "share"), ` ${count(done)} of ${count(total)}`));
+    this.#dialog.progress(done, total);
   }
 }
 
 /**
  * Shows the review, and calls `run(values, job)` each time the user confirms it, until that succeeds. `run` may return a
- * text, or {text, details} for a result that should stay on the screen. Its errors may have an `outcome` and `details`.
+ * text, or {text, details} for a result that should stay on the screen. Its errors may have an `outcome`, `counts` and
+ * `details`.
  * Resolves to whether the change was done.
  */
 export async function change(title, verb, content, run) {
   const jobs = [];
   let result;
   let failure;
-  const dialog = new Dialog(title, verb, content, async (values) => {
+  const attempt = async (values) => {
     jobs.push((dialog.running = new Job(dialog)));
     dialog.report(muted("Waiting for the member…"));
     try {
       result = await run(values, dialog.running);
       dialog.close(true);
     } catch (error) {
-      if (error.needsLogin) {
-        throw error;
-      }
       failure = describe(error, jobs, verb);
       const text = h(
         "p",
@@ -98,10 +95,16 @@ export async function change(title, verb, content, run) {
         prose(failure.text),
       );
       dialog.report(text, error.details);
+      dialog.running = null;
+      // The outcome stays on the screen if the user does not log in again.
+      if (error.needsLogin && (await session.logIn())) {
+        await attempt(values);
+      }
     } finally {
       dialog.running = null;
     }
-  });
+  };
+  const dialog = new Dialog(title, verb, content, attempt);
   const isDone = await dialog.closed;
   if (jobs.some((job) => job.hasSent)) {
     reloadAll();
@@ -111,7 +114,7 @@ export async function change(title, verb, content, run) {
   } else if (isDone) {
     notify(typeof result === "string" ? result : (result?.text ?? `${title}: done.`));
   } else if (failure && failure.outcome !== NOT_DONE) {
-    notify(`${title}: ${failure.outcome.toLowerCase()}.`, "error");
+    notify(`${title}: ${failure.outcome.toLowerCase()}. ${failure.counts ?? ""}`, "error");
   }
   return isDone;
 }
@@ -119,7 +122,7 @@ export async function change(title, verb, content, run) {
 function describe(error, jobs, verb) {
   const reason = error.message.replace(/[^.]$/, "$&.");
   if (error.outcome) {
-    return { outcome: error.outcome, text: reason };
+    return { outcome: error.outcome, text: reason, counts: error.counts };
   }
   if (error.isInDoubt) {
     return {

@@ -26,7 +26,7 @@ export function show(parameters, signal) {
   return [
     rights("deleted"),
     filter("deleted", "Find", keyFields(["Prefix", "prefix", prefix], ["Key contains", "search", text])),
-    live(signal, ONCE, load, (found) => describe(found, { prefix, text, next: found.next, signal })),
+    live(signal, ONCE, load, (found) => describe(found, { prefix, text, next: found.next, signal, load })),
     muted("Deleted keys are kept until the next compaction. A key's history names who deleted it."),
     readOnly("restore keys"),
   ];
@@ -45,12 +45,13 @@ function describe({ entries, next }, searched) {
       keys.length > KEYS_SHOWN && h("small", {}, `and ${count(keys.length - KEYS_SHOWN)} more`),
     ],
     size(keys.reduce((sum, { value_bytes = 0 }) => sum + Number(value_bytes), 0)),
-    mayWrite(decode(keys[0].key)) && button("Restore", async () => restore(keys, await writtenAgain(keys, searched))),
+    mayWrite(decode(keys[0].key)) &&
+      button("Restore", async () => restore(keys, await writtenAgain(keys, searched), searched)),
   ];
   return card(
     [
       counted(entries.length, "deleted key"),
-      byRevision.size > 1 && mayWrite() && button("Restore all", () => restore(entries, [])),
+      byRevision.size > 1 && mayWrite() && button("Restore all", () => restore(entries, [], searched)),
     ],
     next &&
       h(
@@ -91,7 +92,7 @@ async function writtenAgain(entries, { prefix, text, next, signal }) {
 }
 
 /** Keys with a lease are left out by default: a lock that came back without its lease would be held for ever. */
-function restore(entries, others) {
+function restore(entries, others, { load }) {
   const leased = entries.filter(({ lease }) => lease).length;
   const content = [
     keyList(entries.map(({ key }) => key)),
@@ -109,19 +110,26 @@ function restore(entries, others) {
   ];
   let bulk;
   return change(`Restore ${counted(entries.length, "key")}`, "Restore", content, async (values, job) => {
-    bulk ??= new BulkWrite(
-      entries.filter(({ lease }) => values.leased || !lease).map((entry) => ({ ...entry, lease: undefined })),
-      lastValues,
-    );
+    bulk ??= new BulkWrite(await lastDeletions(entries, load, values.leased), lastValues);
     await bulk.run(job);
     const { written, changed } = bulk;
     const skipped = [
-      written + changed.length < entries.length && `${count(leased)} that had a lease`,
+      written + changed.length < entries.length &&
+        `${count(entries.length - written - changed.length)} that had a lease`,
       changed.length > 0 && `${count(changed.length)} that exist again`,
       others.length > 0 && `${count(others.length)} that were written again`,
     ].filter(Boolean);
     return `Restored ${counted(written, "key")}${skipped.length ? `; skipped ${skipped.join(" and ")}` : ""}.`;
   });
+}
+
+/** A key may have been written and deleted again since it was listed. */
+async function lastDeletions(entries, load, withLeased) {
+  const newest = new Map((await load()).entries.map((entry) => [entry.key, entry]));
+  return entries
+    .map((entry) => newest.get(entry.key) ?? entry)
+    .filter(({ lease }) => withLeased || !lease)
+    .map((entry) => ({ ...entry, lease: undefined }));
 }
 
 async function lastValues(batch, signal) {

@@ -1,10 +1,14 @@
 // Modal dialogs. None closes, and the page is not left, without a question if it has typed text or a running change.
 
-import { bar, fill, h, heading, problem } from "./dom.js";
+import { bar, fill, h, heading, meter, muted, problem } from "./dom.js";
+import { count } from "./format.js";
 import { button, form } from "./forms.js";
 
 /** The fields whose text would be missed. The editor of values sends the event "input" too. */
 const TYPED = ".editor, input[name]:not([type=checkbox], [type=file], [name=confirmation], .login *)";
+
+/** These decide what the dialog does, so they stand beside its button, however long the content is. */
+const CHOICES = "label:has(> input[type=checkbox][name]:not([name=escapes], [name=hex]))";
 
 /** The lowest first. */
 const stack = [];
@@ -19,15 +23,18 @@ export class Dialog {
   #closing = new AbortController();
   #result = Promise.withResolvers();
   #fields;
+  #choices;
   #element;
 
   /** Without a verb it only shows the content. */
   constructor(title, verb, content, onSubmit) {
     this.#fields = h("fieldset", {}, content);
+    this.#choices = h("fieldset", {}, [...this.#fields.querySelectorAll(CHOICES)]);
     const layout = (submit) => [
       heading(title),
       this.#fields,
       h("footer", {}, [
+        this.#choices,
         this.#report,
         this.#question,
         bar(
@@ -89,9 +96,13 @@ export class Dialog {
     fill(this.#report, content);
   }
 
+  progress(done, total) {
+    this.report(muted(meter(done, total, "Progress", "share"), ` ${count(done)} of ${count(total)}`));
+  }
+
   /** From now on, the fields cannot be changed and have no values. */
   lock() {
-    this.#fields.disabled = true;
+    this.#fields.disabled = this.#choices.disabled = true;
   }
 
   close(result) {
@@ -128,12 +139,12 @@ export class Dialog {
 }
 
 /**
- * A dialog that changes nothing by itself. It stays open, with its input, while `action(values, signal)` fails or
+ * A dialog that changes nothing by itself. It stays open, with its input, while `action(values, dialog)` fails or
  * returns false. Resolves to what the action has returned, or to false if the user cancels.
  */
 export function ask(title, verb, content, action) {
   const dialog = new Dialog(title, verb, content, async (values) => {
-    const result = (await action(values, dialog.signal)) ?? true;
+    const result = (await action(values, dialog)) ?? true;
     if (result !== false) {
       dialog.close(result);
     }

@@ -98,7 +98,7 @@ export const keyList = (keys, total = keys.length) =>
 export function notify(text, className = "") {
   const notice = Object.assign(document.getElementById("notice"), { textContent: text, className });
   clearTimeout(noticeTimer);
-  noticeTimer = setTimeout(() => fill(notice), NOTICE_MILLIS);
+  noticeTimer = setTimeout(() => (fill(notice).className = ""), NOTICE_MILLIS);
 }
 
 export function table(titles, rows, empty = "None.") {

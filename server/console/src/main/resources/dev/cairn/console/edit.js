@@ -5,12 +5,13 @@ import { foundBy, ifUnchanged } from "./batches.js";
 import { decode, keyText, plainText, prefixRange } from "./bytes.js";
 import { change, guardedChange } from "./change.js";
 import { ask } from "./dialog.js";
-import { h, keyList, keyName, muted } from "./dom.js";
+import { fill, h, keyList, keyName, muted } from "./dom.js";
 import { editor } from "./editor.js";
 import { counted } from "./format.js";
 import { field, keyFields } from "./forms.js";
 import { save } from "./save.js";
 import { mayWrite } from "./user.js";
+import { viewer } from "./value.js";
 
 const PREVIEW_KEYS = 10;
 
@@ -47,8 +48,21 @@ export async function createKey(start) {
 
 export async function editKey(key, seen) {
   const value = await editor(() => key, decode(seen.value));
-  const edited = ask("Edit key", "Review", [keyName(key), value.element], async () =>
-    save("Edit key", "Save", { key, seen, ...(await value.read()) }),
+  const theirs = h("div");
+  const onConflict = async (found) => {
+    seen = found;
+    fill(
+      theirs,
+      h(
+        "p",
+        { className: "warning" },
+        found ? "Somebody else has stored this meanwhile. Saving replaces it:" : "The key has been deleted meanwhile.",
+      ),
+      found && (await viewer(key, decode(found.value))),
+    );
+  };
+  const edited = ask("Edit key", "Review", [keyName(key), value.element, theirs], async () =>
+    save("Edit key", "Save", { key, seen, onConflict, ...(await value.read()) }),
   );
   value.focus();
   return edited.finally(value.close);

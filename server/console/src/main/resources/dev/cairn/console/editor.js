@@ -9,6 +9,9 @@ import { LineEnds } from "./line-ends.js";
 
 const CHECK_MILLIS = 300;
 
+/** Ace lays out a line as a whole, so a large value must not be one line. */
+const HEX_LINE = /.{1,24}/gs;
+
 const OPTIONS = {
   theme: { cssClass: "ace-cairn" },
   textInputAriaLabel: "Value",
@@ -20,6 +23,7 @@ const OPTIONS = {
   useWorker: false,
   showPrintMargin: false,
   tabSize: 2,
+  useSoftTabs: false,
   wrap: true,
 };
 
@@ -45,7 +49,11 @@ class Editor {
   #lineEnds;
   #timer;
   #language = TEXT;
+
+  /** Whether the user has chosen the language, or the stored value has it. Otherwise it follows the text. */
   #isChosen = false;
+
+  #stored;
   #isHex = false;
   #isLoading = false;
 
@@ -54,6 +62,7 @@ class Editor {
 
   constructor(ace, keyName, value) {
     this.#keyName = keyName;
+    this.#stored = toText(value);
     const hexField = checkbox("Hex", "hex");
     const languageField = choice(
       "Language",
@@ -104,7 +113,9 @@ class Editor {
   }
 
   #load(bytes, isHex) {
-    const text = isHex ? Array.from(bytes, hex).join(" ") : toText(bytes);
+    const text = isHex
+      ? (bytes.match(HEX_LINE) ?? []).map((line) => Array.from(line, hex).join(" ")).join("\n")
+      : toText(bytes);
     if (text === null) {
       throw new Error("These bytes are not UTF-8, so they can only be edited in hex.");
     }
@@ -155,7 +166,7 @@ class Editor {
       const { language, mode } = await this.#languageOf(text);
       fault = (isAskedFor || text.length <= QUICK_CHARS_MAX) && (await faultOf(language, text));
       sentence = fault && `This is not valid ${language.name}. Line ${fault.line}: ${fault.message}`;
-      this.#formatButton.hidden = !language.format;
+      Object.assign(this.#formatButton, { hidden: !language.format, textContent: `Format as ${language.name}` });
       if (this.#ace.session && this.#ace.session.getMode().$id !== mode.$id) {
         this.#ace.session.setMode(mode);
       }
@@ -169,11 +180,14 @@ class Editor {
     return sentence;
   }
 
-  /** Once recognized, a language stays, so that an edit which breaks the text is a fault. */
+  /** Text that is no language any more keeps its last one, so that an edit which breaks it is a fault. */
   async #languageOf(text) {
-    if (!this.#isHex && !this.#isChosen && this.#language === TEXT) {
+    if (!this.#isHex && !this.#isChosen) {
       const recognized = await recognize(this.#keyName(), text);
-      this.#language = this.#isChosen ? this.#language : recognized;
+      if (!this.#isChosen && recognized !== TEXT) {
+        this.#language = recognized;
+        this.#isChosen = text === this.#stored;
+      }
       this.#select.value = this.#language.name;
     }
     const language = this.#isHex ? TEXT : this.#language;
@@ -183,8 +197,10 @@ class Editor {
   /** It is one step of Undo. */
   async #format() {
     const text = this.#text();
+    const named = this.#language;
     clearTimeout(this.#timer);
-    if (!(await this.#check(true))) {
+    // The last keystrokes may show that the language on the button is the wrong one.
+    if (!(await this.#check(true)) && this.#language === named) {
       const result = await formatted(this.#language, text).catch((error) => {
         this.#say(error.message);
         return text;

@@ -35,6 +35,12 @@ export const withoutRights = () =>
     ".",
   );
 
+const NEEDED = { isRoot: "the role root", usesKeys: "a right to a key", readsPrefixes: "the right to read a prefix" };
+
+/** Stands above the view that is shown in place of that of this tab. */
+export const notOffered = (tab) =>
+  h("p", { className: "callout" }, `The view ${tab.textContent.trim()} needs ${NEEDED[tab.dataset.needs]}.`);
+
 /** The keys that a permission covers. */
 export function keysOf(permission) {
   const prefix = prefixOf(permission);

@@ -28,7 +28,7 @@ async function checkJson(text) {
  * In the schema "failsafe" all scalars are strings, so formatting cannot change a number such as 0755 or 1.10. The
  * library's own check for repeated keys takes quadratic time.
  */
-const YAML_OPTIONS = { schema: "failsafe", prettyErrors: false, uniqueKeys: false };
+const YAML_OPTIONS = { schema: "failsafe", resolveKnownTags: false, prettyErrors: false, uniqueKeys: false };
 
 async function checkYaml(text) {
   const { parseAllDocuments, visit } = await library("yaml/index.js");
@@ -138,14 +138,17 @@ export const faultOf = async (language, text) => language.check?.(clean(text));
 export const formatted = async (language, text) =>
   (text.match(BYTE_ORDER_MARK) ?? "") + (await language.format(clean(text)));
 
-/** The name of the key decides. Without a telling one, broken text counts as plain, unless it begins like JSON. */
+/**
+ * The name of the key decides. Without a telling one, broken text counts as plain, unless it begins like an
+ * object of JSON or a list of those.
+ */
 export async function recognize(key, text) {
   const named = LANGUAGES.find((each) => each.key?.test(key));
   if (named) {
     return named;
   }
   for (const each of LANGUAGES.filter(({ start }) => start?.test(clean(text.slice(0, QUICK_CHARS_MAX))))) {
-    if (each.mode === "json" || text.length > QUICK_CHARS_MAX || !(await faultOf(each, text))) {
+    if (/^[\s[]*\{\s*"/.test(text) || text.length > QUICK_CHARS_MAX || !(await faultOf(each, text))) {
       return each;
     }
   }

@@ -1,7 +1,7 @@
 // Leases with their time left and their keys.
 
 import { call } from "./api.js";
-import { decode, parseKey } from "./bytes.js";
+import { decode, keyText, parseKey } from "./bytes.js";
 import { guardedChange } from "./change.js";
 import { card, h, keyLink, keyList, link, meter, muted, pager, table } from "./dom.js";
 import { count, counted, hexId } from "./format.js";
@@ -20,7 +20,10 @@ const TIMES_MILLIS = 2000;
 
 export function show(parameters, signal) {
   if (parameters.id) {
-    return card(`Lease ${hexId(parameters.id)}`, leaseTable([parameters.id], KEYS_OF_ONE, signal));
+    if (!/^-?\d+$/.test(parameters.id)) {
+      return muted("This address names no lease. Look for its ID under Leases.");
+    }
+    return card(`Lease ${hexId(parameters.id)}`, leaseTable([parameters.id], KEYS_OF_ONE, "", signal));
   }
   const prefix = prefixIn(parameters);
   const text = parseKey(parameters.search ?? "");
@@ -33,7 +36,7 @@ export function show(parameters, signal) {
     card(
       counted(total, "lease"),
       stoppedBefore(next),
-      leaseTable(ids, KEYS_IN_LIST, drawing),
+      leaseTable(ids, KEYS_IN_LIST, text, drawing),
       pager("leases", parameters, PAGE_LEASES, total),
     );
   const fields = keyFields(
@@ -58,7 +61,8 @@ async function find(prefix, text, signal) {
 const unlessRefused = (response, otherwise) =>
   response.catch((error) => (error.isRefusal && !error.needsLogin ? otherwise() : Promise.reject(error)));
 
-function leaseTable(ids, keysShown, signal) {
+/** The keys that contain the text come first. */
+function leaseTable(ids, keysShown, text, signal) {
   const load = () => {
     const queues = new Map();
     const placeOf = async (key, ID) => {
@@ -75,7 +79,11 @@ function leaseTable(ids, keysShown, signal) {
       const ask = (keys) => call("lease/timetolive", { ID, keys }, signal);
       const response = await unlessRefused(ask(true), async () => ({ ...(await ask(false)), keys: null }));
       const { TTL = 0, grantedTTL, keys = [] } = response;
-      const shown = (keys ?? []).sort().slice(0, keysShown);
+      const bytes = (keys ?? []).map(decode).sort();
+      const shown = [true, false]
+        .flatMap((matches) => bytes.filter((key) => key.includes(text) === matches))
+        .slice(0, keysShown)
+        .map((key) => btoa(key));
       const places = await Promise.all(shown.map((key) => placeOf(key, ID)));
       return { ID, TTL, grantedTTL, shown, places, total: keys?.length };
     };
@@ -100,12 +108,16 @@ function row({ ID, TTL, grantedTTL, shown, places, total }) {
     ],
     TTL < 0 ? "ended" : [meter(TTL, grantedTTL, "Share of the time left", "share"), ` ${count(TTL)} s`],
     TTL >= 0 && `${count(grantedTTL)} s`,
-    TTL >= 0 && mayWrite() && button("Revoke", () => revoke(ID)),
+    TTL >= 0 && mayWrite() && total !== undefined && button("Revoke", () => revoke(ID)),
   ];
 }
 
 async function revoke(ID) {
   const { keys = [] } = await call("lease/timetolive", { ID, keys: true });
+  const forbidden = keys.map(decode).find((key) => !mayWrite(key));
+  if (forbidden) {
+    throw new Error(`To revoke a lease needs the right to write all its keys. You lack it for ${keyText(forbidden)}.`);
+  }
   const content = [
     muted(
       `This deletes ${counted(keys.length, "key")}, and any that get the lease meanwhile. Whoever holds a lock with it loses the lock.`,

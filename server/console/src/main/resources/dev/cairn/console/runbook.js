@@ -5,11 +5,20 @@ import { h, heading, muted, prose, table } from "./dom.js";
 import { button } from "./forms.js";
 import { section } from "./markdown.js";
 
+const fetchRunbooks = () =>
+  fetch("runbooks.md").then(
+    (response) => (response.ok ? response.text() : ""),
+    () => "",
+  );
+
+/** It is needed most when the member has stopped answering, so it is loaded with the page. */
+const runbooks = fetchRunbooks();
+
 /** `finding` is the summary of the finding that has led here, if one has. */
 export async function showSection(anchor, finding) {
-  const found = section(await (await fetch("runbooks.md")).text(), anchor);
+  const found = section((await runbooks) || (await fetchRunbooks()), anchor);
   if (!found) {
-    throw new Error(`See docs/operate/runbooks.md#${anchor}.`);
+    throw new Error(`The member has not sent the runbook. See docs/operate/runbooks.md#${anchor}.`);
   }
   await ask(
     found.title,

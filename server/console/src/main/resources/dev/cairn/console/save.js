@@ -12,7 +12,8 @@ import { comparison, sideBySide } from "./value.js";
 
 /**
  * `draft` has the `key`, its `value`, the key-value that the user has `seen` if there is one, and the `faults` that the
- * user must accept. A new key may have a `lease`, or the `ttl` of a new one. Resolves to whether it was written.
+ * user must accept. A new key may have a `lease`, or the `ttl` of a new one. `onConflict` gets what was found
+ * in place of `seen`. Resolves to whether it was written.
  */
 export async function save(title, verb, draft) {
   const { key, value, faults = [] } = draft;
@@ -38,7 +39,12 @@ export async function save(title, verb, draft) {
     // A lease without a key changes nothing, so its grant cannot leave the outcome in doubt.
     granted ??= draft.ttl && (await call("lease/grant", { TTL: draft.ttl }, job.signal)).ID;
     const lease = granted || draft.lease || seen?.lease;
-    const pair = { key: btoa(key), value: btoa(value), lease };
+    // To name a lease needs the right to write all its keys. To keep it does not.
+    const pair = {
+      key: btoa(key),
+      value: btoa(value),
+      ...(granted || draft.lease ? { lease } : { ignore_lease: !!lease }),
+    };
     const request = isBlind
       ? { success: [{ request_put: pair }] }
       : ifUnchanged(pair.key, seen?.mod_revision, { request_put: pair });
@@ -59,6 +65,7 @@ export async function save(title, verb, draft) {
     }
     const reason = !found ? "The key has been deleted." : seen ? "The key has changed." : "The key exists already.";
     seen = found;
+    await draft.onConflict?.(found);
     mayBeAttached ||= found?.lease === granted;
     release();
     fill(review, await conflict(draft, found), expiry(draft, found));

@@ -63,7 +63,7 @@ export function importKeys() {
     muted("A file from Export, or from etcdctl get -w json. You see what would change before anything is written."),
     field("File", "file", { type: "file", required: true }),
   ];
-  return ask("Import", "Review", content, async ({ file }, signal) => {
+  return ask("Import", "Review", content, async ({ file }, dialog) => {
     if (file.size > FILE_BYTES_MAX) {
       throw new Error(`An import has at most ${size(FILE_BYTES_MAX)}.`);
     }
@@ -74,18 +74,20 @@ export function importKeys() {
         `An import needs the rights to read and write all its keys. You lack one for ${keyText(forbidden)}.`,
       );
     }
-    await review(file.name, parsed, await plan(parsed.pairs, signal));
+    await review(file.name, parsed, await plan(parsed.pairs, dialog));
   });
 }
 
 /** Compares the file with the store. Only the first different pairs keep the value that they would replace. */
-async function plan(pairs, signal) {
+async function plan(pairs, work) {
   const added = [];
   const different = [];
+  const equal = [];
   for (const batch of batches(pairs)) {
+    work.progress(added.length + different.length + equal.length, pairs.length);
     const stored = await readAll(
       batch.map(({ key }) => ({ key })),
-      signal,
+      work.signal,
     );
     batch.forEach((pair, i) => {
       const { mod_revision: seen, lease, value = "" } = stored[i] ?? {};
@@ -93,10 +95,12 @@ async function plan(pairs, signal) {
         added.push(pair);
       } else if (value !== pair.value) {
         different.push({ ...pair, seen, lease, before: different.length < DIFFERENCES_SHOWN ? value : undefined });
+      } else {
+        equal.push(pair);
       }
     });
   }
-  return { added, different };
+  return { added, different, equal };
 }
 
 async function differences(different, keysOnly) {
@@ -126,23 +130,30 @@ async function differences(different, keysOnly) {
   ];
 }
 
-async function review(name, parsed, { added, different }) {
-  const same = parsed.pairs.length - added.length - different.length;
+async function review(name, parsed, { added, different, equal }) {
   const content = [
-    h("p", {}, `${count(added.length)} new, ${count(different.length)} different, ${count(same)} unchanged.`),
+    h("p", {}, `${count(added.length)} new, ${count(different.length)} different, ${count(equal.length)} unchanged.`),
     added.length > 0 && [heading("New"), keysOf(added)],
     different.length > 0 && [heading("Different"), await differences(different, parsed.keysOnly)],
     warnings(parsed.warnings, "Import it anyway"),
   ];
   let bulk;
+  let replaced;
+  let unchanged;
   return change(`Import ${name}`, "Import", content, async ({ replace }, job) => {
-    bulk ??= new BulkWrite(replace ? added.concat(different) : added);
+    replaced ??= replace ? different : [];
+    // The review has promised that these keys have the file's values afterwards, too.
+    unchanged ??= await plan(equal, job);
+    bulk ??= new BulkWrite([...added, ...unchanged.added, ...replaced]);
     await bulk.run(job);
-    const { written, changed } = bulk;
-    const skipped = `skipped ${count(parsed.pairs.length - written - changed.length)} that exist`;
-    const raced = changed.length > 0 ? ` and ${count(changed.length)} that changed after the review:` : ".";
+    const changed = [...unchanged.different.map(({ key }) => key), ...bulk.changed];
+    const skipped = [
+      unchanged.equal.length > 0 && `${count(unchanged.equal.length)} equal`,
+      different.length > replaced.length && `${count(different.length)} different`,
+      changed.length > 0 && `${count(changed.length)} that changed after the review`,
+    ].filter(Boolean);
     return {
-      text: `Imported ${counted(written, "key")}, ${skipped}${raced}`,
+      text: `Imported ${counted(bulk.written, "key")}${skipped.length ? `, skipped ${skipped.join(" and ")}` : ""}.`,
       details: changed.length > 0 && keyList(changed),
     };
   });

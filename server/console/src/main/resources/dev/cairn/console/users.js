@@ -105,11 +105,15 @@ function grant(name) {
     choice("Permission", "permType", ["READ", "WRITE", "READWRITE"]),
     keyFields(["Key", "key", ""]),
     checkbox("All keys with this prefix", "prefix", true),
+    checkbox("Every key of the store", "everything"),
   ];
-  return change("Grant permission", "Save", fields, ({ permType, key, prefix }, job) =>
-    job.write("auth/role/grant", {
+  return change("Grant permission", "Save", fields, ({ permType, key, prefix, everything }, job) => {
+    if (!key === !everything) {
+      throw new Error('Enter a key, or tick "Every key of the store", but not both.');
+    }
+    return job.write("auth/role/grant", {
       name,
-      perm: { permType, ...(prefix ? prefixRange(key) : { key: btoa(key) }) },
-    }),
-  );
+      perm: { permType, ...(prefix || everything ? prefixRange(key) : { key: btoa(key) }) },
+    });
+  });
 }
