@@ -260,7 +260,7 @@ class DiagnosisTest {
                             .err()
                             .contains("space exceeded"));
             awaitFinding(cluster, 3, "NOSPACE alarm", "the alarm names m1", "/app/jobs/", "#nospace");
-            assertThat(alarms(cluster)).containsOnly("nospace", "stale-backups", "no-compaction");
+            assertThat(alarms(cluster)).containsOnly("nospace", "stale-backups");
 
             cluster.client(1).compact(cluster.client(1).revision());
             await("the follower disarms its alarm")

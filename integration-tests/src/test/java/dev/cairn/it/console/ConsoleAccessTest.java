@@ -69,11 +69,13 @@ class ConsoleAccessTest {
         try (Browser browser = new Browser(directory);
                 ServerProcess server =
                         ServerProcess.start(Programs.ours(), directory, "--console=write", "--bcrypt-cost=4")) {
+            // The user may write m2, but not the other key of its lease.
+            String lease = server.ctl("lease", "grant", "900").success().split(" ")[1];
             ctl(
                     server,
-                    "put /app/color green",
+                    "put /app/color green --lease=" + lease,
                     "put m1 one",
-                    "put m2 two",
+                    "put m2 two --lease=" + lease,
                     "role add team",
                     "role grant-permission team --prefix read /app/",
                     "role grant-permission team --prefix write /team/",
@@ -110,8 +112,9 @@ class ConsoleAccessTest {
         browser.click("Cancel").click("Discard").type("prefix", "/team/" + Browser.ENTER);
         browser.sees("needs the right to read /team/");
 
-        browser.click("Watch").clickAt("//button[.='Watch']").sees("Watching");
-        ctl(server, "put /app/color blue --user=root:secret");
+        browser.click("Leases").sees("/app/color").click("Revoke").sees("You lack it for /app/color");
+ browser.click("Watch").clickAt("//button[.='Watch']").sees("Watching");
+        ctl(server, "put /app/color blue --ignore-lease --user=root:secret");
         browser.sees("blue");
     }
 

@@ -53,8 +53,65 @@ class ConsoleChangesTest extends ProxiedConsole {
         proxy.heal();
         assertThat(site.values("/stop/")).hasSize(100);
 
-        browser.click("Import").sees("Imported 400 keys, skipped 0 that exist.");
+        browser.click("Import").sees("Imported 400 keys.");
         assertThat(site.values("/stop/")).hasSize(400);
+    }
+
+    @Test
+    void shouldCountAnImportWhoseLoginEnds() throws IOException {
+        review(pairs("/login/", 400)).sees("400 new");
+        browser.evaluate("""
+                (send => {
+                    let writes = 0;
+                    globalThis.fetch = (url, request) => request?.body?.includes('request_put') && ++writes > 2
+                        ? Response.json({code: 16, message: 'etcdserver: invalid auth token'}, {status: 401})
+                        : send(url, request);
+                    return true;
+                })(fetch)""");
+        browser.click("Import").sees("Log in").confirm("Cancel");
+        browser.sees("Partly done", "100 keys written, 300 not written");
+        assertThat(site.values("/login/")).hasSize(100);
+    }
+
+    @Test
+    void shouldShowTheChoiceAndKeepThePromiseOfAReview() throws IOException {
+        Map<String, String> pairs = pairs("/promise/", 30);
+        pairs.keySet().stream().limit(15).forEach(key -> site.put(key, "other"));
+        site.put("/promise/1015", "v15");
+        site.put("/promise/1016", "v16");
+        review(pairs).sees("13 new, 15 different, 2 unchanged");
+        assertThat(browser.evaluate("document.querySelector('[name=replace]').getBoundingClientRect().bottom < innerHeight").getAsBoolean()).isTrue();
+        site.ctl("del /promise/1015");
+        browser.click("Import").sees("Imported 14 keys, skipped 1 equal and 15 different.");
+        assertThat(site.values("/promise/")).hasSize(30);
+    }
+
+    @Test
+    void shouldRestoreTheValueThatWasDeletedLast() {
+        site.put("/again/key", "older");
+        site.ctl("del /again/key");
+        open("#deleted?prefix=/again/").click("Restore").sees("gets its last value");
+        site.put("/again/key", "newer");
+        site.ctl("del /again/key");
+        browser.confirm("Restore").sees("Restored 1 key");
+        assertThat(site.values("/again/")).containsExactly("newer");
+    }
+
+    @Test
+    void shouldKeepTheOtherValueAtHandAfterAConflict() {
+        site.put("/merge", "base");
+        open("#keys?key=/merge").click("Edit").edit("mine").click("Review").sees("+ mine");
+        site.put("/merge", "theirs");
+        browser.click("Save").sees("The key has changed").confirm("Cancel");
+        browser.sees("Saving replaces it", "theirs").edit("merged").click("Review").sees("- theirs").click("Save").sees("Saved as");
+        assertThat(site.values("/merge")).containsExactly("merged");
+    }
+
+    @Test
+    void shouldGrantTheWholeStoreOnlyOnRequest() {
+        site.ctl("role add wide");
+        open("#users?role=wide").click("Grant permission").click("Save").sees("Not done. Enter a key");
+        browser.click("Every key of the store").click("Save").sees("all keys");
     }
 
     @Test

@@ -277,8 +277,8 @@ class ConsoleTest {
         review(ofEtcdctl)
                 .sees("0 new, 1 different, 9 unchanged", "- changed", "+ v500000")
                 .picture("import");
-        browser.click("Import").sees("Imported 0 keys, skipped 10");
-        review(ofEtcdctl).clickAt("//input[@name='replace']").click("Import").sees("Imported 1 key,");
+        browser.click("Import").sees("Imported 0 keys, skipped 9 equal and 1 different");
+        review(ofEtcdctl).clickAt("//input[@name='replace']").click("Import").sees("Imported 1 key, skipped 9");
 
         Path keysOnly = Files.writeString(
                 directory.resolve("keys.json"), site.ctl("get --prefix --keys-only --limit=3 -w json " + prefix));
@@ -387,7 +387,8 @@ class ConsoleTest {
             assertThat(browser.textOf("nav")).contains("Keys", "Leases").doesNotContain("Audit", "Users", "Clients");
             assertThat(browser.click("Keys").click("color").sees("green").text())
                     .doesNotContain("Edit", "Import", "denied");
-            for (String view : List.of("#audit", "#leases", "#deleted", "#cluster")) {
+            open("#users").sees("The view Users needs the role root");
+ for (String view : List.of("#audit", "#leases", "#deleted", "#cluster")) {
                 assertThat(open(view).sees("As of").text()).doesNotContain("denied", "Compact");
             }
             for (String view : List.of(

@@ -43,7 +43,8 @@ final class Hosts implements AutoCloseable {
             install -D -m 644 /etc/ssl/openssl.cnf etc/ssl/openssl.cnf
             mkdir -p etc/apt var/lib/dpkg/info var/lib/dpkg/updates var/log/apt
             # Of the packages in /usr, dpkg needs to know only those that others depend on.
-            dpkg-query --status libc6 passwd | grep -E '^(Package|Status|Architecture|Version|$)' >var/lib/dpkg/status
+            dpkg-query --status libc6 passwd | grep -E '^(Package|Status|Architecture|Version|$)' >var/lib/dpkg/status            # A build machine may forbid packages to restart services. This device hides its file in the overlay.
+            mkdir usr/sbin; mknod usr/sbin/policy-rc.d c 0 0
             echo root:x:0:0::/root:/bin/bash >etc/passwd
             echo root:x:0: >etc/group
             systemd-id128 new >etc/machine-id

@@ -83,7 +83,7 @@ public final class UndoBenchmark {
     private void time(String title, String... arguments) {
         List<String> command = new ArrayList<>(List.of(Programs.ours().resolveSibling("etcdutl").toString()));
         command.addAll(List.of(arguments));
-        Map<String, String> heap = title.startsWith("restore") ? Map.of() : Map.of("JAVA_OPTS", "-Xmx128m");
+        Map<String, String> heap = title.startsWith("restore") ? Map.of() : Map.of("CAIRN_JAVA_OPTS", "-Xmx128m");
         long startNanos = System.nanoTime();
         Command.start(command, heap, server.directory()).await(LIMIT).success();
         System.out.printf(Locale.ROOT, "%-45s %6.1f s%n", title, (System.nanoTime() - startNanos) / 1e9);

@@ -149,7 +149,12 @@ final class Causes {
                 .filter(each -> !Collections.disjoint(each.getMembersList(), effect.getMembersList()))
                 .toList();
         return switch (FindingKind.of(effect)) {
-            case NO_LEADER -> ofKinds(OF_NO_LEADER, findings);
+            // The slowness of the members that run is not what keeps a majority from responding.
+            case NO_LEADER -> ofKinds(
+                    effect.getSummary().equals(MemberRules.QUORUM_LOST)
+                            ? OF_NO_LEADER.subList(0, OF_NO_LEADER.indexOf(SLOW_DISK))
+                            : OF_NO_LEADER,
+                    findings);
             case FAILING_REQUESTS, SLOW_REQUESTS ->
                 Stream.concat(
                         ofKinds(List.of(MEMBER_STUCK, MEMBER_CUT_OFF, FULL_QUEUE), own), ofKinds(OF_FAILURES, all));

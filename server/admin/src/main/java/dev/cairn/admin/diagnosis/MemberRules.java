@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Findings about the leader and the state of each member. Stateless. */
 final class MemberRules {
-    /** The number of elections in ten minutes that raises a finding. Leadership transfers do not count. */
+    static final String QUORUM_LOST = "No leader: the quorum is lost";
+
+ /** The number of elections in ten minutes that raises a finding. Leadership transfers do not count. */
     private static final long ELECTIONS_MIN = 4;
 
     private static final long SLOW_MEDIAN_MICROS = 50_000;
@@ -92,7 +94,7 @@ final class MemberRules {
                         Severity.CRITICAL,
                         cluster.hasQuorum()
                                 ? "No leader, although a majority responds"
-                                : "No leader: the quorum is lost")
+                                : QUORUM_LOST)
                 .addEvidence(cluster.askerName() + " knows that " + (voters.size() - silent.size()) + " of "
                         + voters.size() + " voters run, itself included; a quorum is " + (voters.size() / 2 + 1));
         if (voters.stream().anyMatch(voter -> voter.getObstacle() == Obstacle.CERTIFICATE)) {

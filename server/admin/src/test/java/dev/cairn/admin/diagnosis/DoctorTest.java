@@ -460,9 +460,9 @@ class DoctorTest {
     }
 
     @Test
-    void shouldJudgeBackupsByTheLeader() {
-        report(2).getBackupsBuilder().setIntervalSeconds(3600).setLastSuccessSeconds(1);
-        assertThat(only("stale-backups", Severity.WARNING)).contains("the leader member1 has not");
+    void shouldJudgeBackupsByTheLeader() {        report(2).getBackupsBuilder().setIntervalSeconds(3600).setLastSuccessSeconds(1);
+        report(3).getBackupsBuilder();
+assertThat(only("stale-backups", Severity.WARNING)).contains("the leader member1 has not");
         BackupStatus.Builder backups = report(1).getBackupsBuilder().setIntervalSeconds(3600);
         assertThat(kinds()).isEmpty();
         backups.setLastSuccessSeconds(NOW_SECONDS - 7000);
@@ -479,9 +479,11 @@ class DoctorTest {
     void shouldJudgeBackupsByTheFollowerThatStandsIn() {
         BackupStatus.Builder backups =
                 report(2).getBackupsBuilder().setIntervalSeconds(3600).setCanStandIn(true);
-        assertThat(only("stale-backups", Severity.WARNING)).contains("no member takes the backups in its place");
-        backups.setWriting(true).setLastSuccessSeconds(NOW_SECONDS);
-        assertThat(kinds()).isEmpty();
+        report(3).getBackupsBuilder();
+assertThat(only("stale-backups", Severity.WARNING)).contains("no member takes the backups in its place");        backups.setWriting(true).setLastSuccessSeconds(NOW_SECONDS);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("member1 has no --backup-dir");
+        report(1).getBackupsBuilder();
+assertThat(kinds()).isEmpty();
         report(1).getBackupsBuilder().setFailure("no space left");
         assertThat(only("stale-backups", Severity.WARNING)).contains("member1 cannot write backups: no space left");
         report(1).getBackupsBuilder().setKeyMissing(true);
@@ -490,9 +492,9 @@ class DoctorTest {
 
     @Test
     void shouldWarnOfDifferentKeysForBackups() {
-        report(1).getBackupsBuilder().setKeyId("one");
-        report(2).getBackupsBuilder().setKeyId("one");
-        assertThat(kinds()).isEmpty();
+        report(1).getBackupsBuilder().setKeyId("one");        report(2).getBackupsBuilder().setKeyId("one");
+        report(3).getBackupsBuilder().setKeyId("one");
+assertThat(kinds()).isEmpty();
         report(2).getBackupsBuilder().setKeyId("two");
         assertThat(only("stale-backups", Severity.WARNING)).contains("different keys", "member2 encrypts with key two");
     }
@@ -627,7 +629,7 @@ class DoctorTest {
         link.setShortestTripMicros(200_000);
         assertThat(kinds()).containsExactly("member-starved");
         vitals(2).setProcessorWaitPercent(10);
-        assertThat(kinds()).containsExactly("slow-network", "slow-requests");
+        assertThat(kinds()).containsExactly("slow-network");
         link(2, 1).setActive(true).setShortestTripMicros(2000);
         assertThat(kinds()).containsExactly("slow-requests");
     }
@@ -712,6 +714,7 @@ class DoctorTest {
 
     @Test
     void shouldNotGuessTheFlagsOfASilentLeader() {
+        report(1).getBackupsBuilder();
         report(2).getBackupsBuilder().setIntervalSeconds(3600);
         vitals(1).setLeader(3).setTerm(3);
         silence(3);
@@ -1041,6 +1044,16 @@ class DoctorTest {
         report(2).clearBackups();
         row(1).setLearner(true);
         assertThat(kinds()).as("only a replica writes them").isEmpty();
+    }
+
+    @Test
+    void shouldNotBlameTheOnlyMemberThatRunsForALostQuorum() {
+        silence(2).setTimedOut(true);
+        silence(3).setTimedOut(true);
+        vitals(1).setLeader(0);
+        minute(1).setPausedMillis(5000);
+        assertThat(kinds()).startsWith("no-leader");
+        assertThat(DiagnosisText.of(diagnose(Detail.ROOT))).doesNotContain("likely cause");
     }
 
     @Test
