@@ -35,6 +35,8 @@ class WallClockTest {
 
     /** The classes that need a date, by what they need it for. */
     private static final Map<String, List<String>> DATES = Map.of(
+            "the time by which a person names a revision",
+            List.of("StateMachine", "PastOptions", "UndoCommand"),
             "the time of a log line, an audit record, a span or a metric",
             List.of(
                     "LineEncoder",

@@ -99,9 +99,7 @@ class DoctorFaultsTest {
                                 "m3 does not vote",
                                 cluster -> {
                                     cluster.addLearner(
-                                            ours(),
-                                            flags(backups(cluster))
-                                                    .toArray(String[]::new));
+                                            ours(), flags(backups(cluster)).toArray(String[]::new));
                                     cluster.changeUntilDone("member", "remove", cluster.id(2));
                                     cluster.member(2).kill();
                                 },
@@ -137,8 +135,7 @@ class DoctorFaultsTest {
                 "--name=m2",
                 "--initial-advertise-peer-urls=" + lost.peerUrl(),
                 "--data-dir=" + lost.dataDirectory());
-        lost.withFlags(cluster.flags(
-                        2, "existing", flags(backups(cluster)).toArray(String[]::new)))
+        lost.withFlags(cluster.flags(2, "existing", flags(backups(cluster)).toArray(String[]::new)))
                 .start();
     }
 

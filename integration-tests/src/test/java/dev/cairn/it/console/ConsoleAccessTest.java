@@ -113,7 +113,7 @@ class ConsoleAccessTest {
         browser.sees("needs the right to read /team/");
 
         browser.click("Leases").sees("/app/color").click("Revoke").sees("You lack it for /app/color");
- browser.click("Watch").clickAt("//button[.='Watch']").sees("Watching");
+        browser.click("Watch").clickAt("//button[.='Watch']").sees("Watching");
         ctl(server, "put /app/color blue --ignore-lease --user=root:secret");
         browser.sees("blue");
     }

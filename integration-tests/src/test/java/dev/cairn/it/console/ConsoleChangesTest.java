@@ -80,7 +80,10 @@ class ConsoleChangesTest extends ProxiedConsole {
         site.put("/promise/1015", "v15");
         site.put("/promise/1016", "v16");
         review(pairs).sees("13 new, 15 different, 2 unchanged");
-        assertThat(browser.evaluate("document.querySelector('[name=replace]').getBoundingClientRect().bottom < innerHeight").getAsBoolean()).isTrue();
+        assertThat(browser.evaluate(
+                                "document.querySelector('[name=replace]').getBoundingClientRect().bottom < innerHeight")
+                        .getAsBoolean())
+                .isTrue();
         site.ctl("del /promise/1015");
         browser.click("Import").sees("Imported 14 keys, skipped 1 equal and 15 different.");
         assertThat(site.values("/promise/")).hasSize(30);
@@ -103,7 +106,12 @@ class ConsoleChangesTest extends ProxiedConsole {
         open("#keys?key=/merge").click("Edit").edit("mine").click("Review").sees("+ mine");
         site.put("/merge", "theirs");
         browser.click("Save").sees("The key has changed").confirm("Cancel");
-        browser.sees("Saving replaces it", "theirs").edit("merged").click("Review").sees("- theirs").click("Save").sees("Saved as");
+        browser.sees("Saving replaces it", "theirs")
+                .edit("merged")
+                .click("Review")
+                .sees("- theirs")
+                .click("Save")
+                .sees("Saved as");
         assertThat(site.values("/merge")).containsExactly("merged");
     }
 

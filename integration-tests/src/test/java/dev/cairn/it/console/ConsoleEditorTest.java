@@ -36,7 +36,9 @@ class ConsoleEditorTest extends ProxiedConsole {
                     .clickAt("//pre//span[contains(@class, 'ace_')]");
             browser.click("Edit").edit(sample.broken()).sees("not valid " + sample.language() + ". Line 2");
             browser.picture("editor-" + sample.language());
-            browser.edit(sample.compact()).click("Format as " + sample.language()).seesNo("not valid");
+            browser.edit(sample.compact())
+                    .click("Format as " + sample.language())
+                    .seesNo("not valid");
             browser.click("Review")
                     .sees("The values are the same")
                     .click("Save")
@@ -48,32 +50,46 @@ class ConsoleEditorTest extends ProxiedConsole {
     @Test
     void shouldNotFormatWhatOnlyResemblesALanguage() {
         site.put("/other/chart.yaml", "image:  {{ image }}");
-        open("#keys?key=/other/chart.yaml").click("Edit").click("Format as YAML").sees("looks like a template");
+        open("#keys?key=/other/chart.yaml")
+                .click("Edit")
+                .click("Format as YAML")
+                .sees("looks like a template");
         site.put("/other/redis.conf", "a=b%0Afoo bar%0A");
         open("#keys?key=/other/redis.conf").click("Edit").sees("Language").seesNo("Format");
         site.put("/other/app.env", "HOST=\"db\"%0APORT=5432%0A");
         open("#keys?key=/other/app.env")
                 .click("Edit")
-                .click("Format as Properties").click("Review")
+                .click("Format as Properties")
+                .click("Review")
                 .sees("The values are the same");
     }
 
     @Test
     void shouldLetAGuessedLanguageFollowTheText() {
-        open("#keys").click("New key").type("key", "/guess").edit("title = \"x\"").sees("Format as Properties");
+        open("#keys")
+                .click("New key")
+                .type("key", "/guess")
+                .edit("title = \"x\"")
+                .sees("Format as Properties");
         browser.edit("title = \"x\"\n[server]\nport=80").click("Format as TOML").sees("port = 80");
         site.put("/other/log", "[2024-01-01] started");
         open("#keys?key=/other/log").click("Edit").click("Review").sees("The values are the same");
         assertThat(browser.text()).doesNotContain("not valid");
         site.put("/other/time.yaml", "at:   !!timestamp 2001-12-14t21:59:43.10-05:00");
-        open("#keys?key=/other/time.yaml").click("Edit").click("Format as YAML").click("Review").sees("+ at: !!timestamp 2001-12-14t21:59:43.10-05:00");
+        open("#keys?key=/other/time.yaml")
+                .click("Edit")
+                .click("Format as YAML")
+                .click("Review")
+                .sees("+ at: !!timestamp 2001-12-14t21:59:43.10-05:00");
     }
 
     @Test
     void shouldEditALargeBinaryValueInLines() {
         site.put("/binary", "%FF".repeat(1_000_000));
         open("#keys?key=/binary").click("Edit").sees("ff ff ff");
-        assertThat(browser.evaluate("ace.edit(document.querySelector('.editor')).session.getLine(0).length").getAsInt()).isLessThan(100);
+        assertThat(browser.evaluate("ace.edit(document.querySelector('.editor')).session.getLine(0).length")
+                        .getAsInt())
+                .isLessThan(100);
     }
 
     @Test

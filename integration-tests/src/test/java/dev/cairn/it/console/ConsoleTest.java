@@ -388,7 +388,7 @@ class ConsoleTest {
             assertThat(browser.click("Keys").click("color").sees("green").text())
                     .doesNotContain("Edit", "Import", "denied");
             open("#users").sees("The view Users needs the role root");
- for (String view : List.of("#audit", "#leases", "#deleted", "#cluster")) {
+            for (String view : List.of("#audit", "#leases", "#deleted", "#cluster")) {
                 assertThat(open(view).sees("As of").text()).doesNotContain("denied", "Compact");
             }
             for (String view : List.of(

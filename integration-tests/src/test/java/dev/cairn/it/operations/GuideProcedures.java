@@ -210,9 +210,7 @@ final class GuideProcedures {
         String revision = first().shell(
                         "etcdutl member wait >/dev/null; etcdctl get any -w fields | sed -n 's/^.Revision. : //p'");
         ProductionGuideTest.eventually(
-                () -> assertThat(Long.parseLong(first().shell("etcdutl backup revision /mnt/backups/etcd")
-                                .strip()))
-                        .isGreaterThanOrEqualTo(Long.parseLong(revision.strip())));
+                () -> first().shell("etcdutl backup verify /mnt/backups/etcd --to-revision=" + revision));
     }
 
     private void onEach(String commands) {

@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Debian machines that run the real systemd, as containers of podman. Each has its own root, a writable view of this machine's
- * {@code /usr}, and a network namespace. Their links meet at a bridge in the namespace of the first, and there is no
- * route out. Their addresses are loopback addresses all the same, so that no mistake can dial another machine.
+ * Debian machines that run the real systemd, as containers of podman. Each has its own root, a writable view of this
+ * machine's {@code /usr}, and a network namespace. Their links meet at a bridge in the namespace of the first, and
+ * there is no route out. Their addresses are loopback addresses all the same, so that no mistake can dial another
+ * machine.
  *
  * <p>Needs root. Confined to one thread, but the hosts may run commands at the same time.
  */

@@ -39,14 +39,25 @@ public final class UndoBenchmark {
         Path directory = Path.of(arguments[0]);
         Path backups = Files.createDirectory(directory.resolve("backups"));
         try (ServerProcess server = ServerProcess.start(
-                        Programs.ours(), directory.resolve("member"), "--quota-backend-bytes=4000000000", "--backup-dir=" + backups);
-                EtcdClient client = EtcdClient.builder().endpoints(server.target()).timeout(LIMIT).connect()) {
+                        Programs.ours(),
+                        directory.resolve("member"),
+                        "--quota-backend-bytes=4000000000",
+                        "--backup-dir=" + backups);
+                EtcdClient client = EtcdClient.builder()
+                        .endpoints(server.target())
+                        .timeout(LIMIT)
+                        .connect()) {
             UndoBenchmark benchmark = new UndoBenchmark(server, client);
             benchmark.fill("/other/", 100_000, 10_000);
             for (int keys : new int[] {1000, 100_000, 1_000_000}) {
                 benchmark.undo(keys, backups);
             }
-            benchmark.time("restore of the whole store", "snapshot", "restore", backups.toString(), "--data-dir=" + directory.resolve("restored"));
+            benchmark.time(
+                    "restore of the whole store",
+                    "snapshot",
+                    "restore",
+                    backups.toString(),
+                    "--data-dir=" + directory.resolve("restored"));
         }
     }
 
@@ -70,18 +81,35 @@ public final class UndoBenchmark {
             client.delete(KeyRange.prefix(prefix));
             if (source.equals("backups")) {
                 long last = client.put("/last", "");
-                server.await("the archive", LIMIT, () -> server.page("/metrics").contains("cairn_backup_archive_revision " + last + "\n"));
+                server.await(
+                        "the archive",
+                        LIMIT,
+                        () -> server.page("/metrics").contains("cairn_backup_archive_revision " + last + "\n"));
                 client.compact(last);
             }
-            time("log of " + keys + " keys from the " + source, "log", prefix, "--since=" + (before + 1), endpoint, "--backups=" + backups);
-            time("undo of " + keys + " keys from the " + source, "undo", prefix, "--to-revision=" + before, "--yes", endpoint, "--backups=" + backups);
+            time(
+                    "log of " + keys + " keys from the " + source,
+                    "log",
+                    prefix,
+                    "--since=" + (before + 1),
+                    endpoint,
+                    "--backups=" + backups);
+            time(
+                    "undo of " + keys + " keys from the " + source,
+                    "undo",
+                    prefix,
+                    "--to-revision=" + before,
+                    "--yes",
+                    endpoint,
+                    "--backups=" + backups);
             assertThat(client.count(KeyRange.prefix(prefix))).isEqualTo(keys);
         }
     }
 
     /** The heap is the same for all sizes. */
     private void time(String title, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(Programs.ours().resolveSibling("etcdutl").toString()));
+        List<String> command = new ArrayList<>(
+                List.of(Programs.ours().resolveSibling("etcdutl").toString()));
         command.addAll(List.of(arguments));
         Map<String, String> heap = title.startsWith("restore") ? Map.of() : Map.of("CAIRN_JAVA_OPTS", "-Xmx128m");
         long startNanos = System.nanoTime();

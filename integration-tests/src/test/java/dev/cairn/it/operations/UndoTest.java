@@ -51,7 +51,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Goal: {@code etcdutl undo} and {@code log} keep the promises of {@code docs/operate/undo.md}, on Cairn and on etcd. */
+/**
+ * Goal: {@code etcdutl undo} and {@code log} keep the promises of {@code docs/operate/undo.md}, on Cairn and on etcd.
+ */
 @Timeout(300)
 @SuppressWarnings("NullAway.Init") // Each test starts the server.
 class UndoTest {
@@ -111,6 +113,17 @@ class UndoTest {
                 .forEach(puts -> client.commit(Txn.of(puts.toArray(Op[]::new))));
     }
 
+    private void enableUsers() {
+        Stream.of(
+                        "user add root:r",
+                        "user add app:secret",
+                        "role add app",
+                        "user grant-role app app",
+                        "role grant-permission app readwrite /app/ --prefix",
+                        "auth enable")
+                .forEach(line -> server.ctl(line.split(" ")).success());
+    }
+
     private void awaitArchive() {
         long revision = revision();
         server.await(
@@ -129,42 +142,40 @@ class UndoTest {
         client.put(Op.put("/app/ended", "x").withLease(ended));
         client.put("/app/conf", "a\nb\n\u001b[2J");
         client.put("/app/rewritten", "old");
-        long before = client.put("/app/" + Keys.of(new byte[] {-1, 10}), new byte[] {0, -1});
+        client.put("/app/finished", "job");
+        long before = client.put("/app/" + Keys.of(new byte[] {10, -1}), new byte[] {0, -1});
         Map<String, String> wanted = state("/app/");
         client.delete(KeyRange.prefix("/app/"));
         client.leases().revoke(ended);
         client.put("/app/conf", "a\nc\n\u001b[2J");
         client.put("/app/new", "x");
         client.put("/apples", "x");
-        Stream.of(
-                        "user add root:r",
-                        "user add app:secret",
-                        "role add app",
-                        "user grant-role app app",
-                        "role grant-permission app readwrite /app/ --prefix",
-                        "auth enable")
-                .forEach(line -> server.ctl(line.split(" ")).success());
+
+        enableUsers();
         EtcdClient anonymous = client;
         client = client.as("root", "r");
         String login = " --user=app:secret";
 
-        assertThat(tool("log /app/" + login).success()).containsPattern(" " + (before + 1) + " +0 +5  /app/\\*");
+        assertThat(tool("log /app/" + login).success()).containsPattern(" " + (before + 1) + " +0 +6  /app/\\*");
         assertThat(tool("log /app/conf --diff" + login).success()).containsSubsequence("+b", "-b", "+c", "+%1B[2J");
         assertThat(tool("log /" + login).err()).contains("permission denied");
         assertThat(tool("undo / --to-revision=2" + login).err()).contains("permission denied");
         assertThat(tool("undo /app/ --to-revision=999" + login).err()).contains("has not reached");
         String plan = tool("undo /app/ --to-revision=" + before + login).success();
         assertThat(plan)
-                .contains("3 deleted", "/app/%FF%0A", "1 changed", "1 created, to keep", "has ended: /app/ended")
+                .contains("4 deleted", "/app/%0A%FF", "1 changed", "1 created, to keep", "has ended: /app/ended")
                 .doesNotContain("secret");
         assertThat(state("/app/")).hasSize(2);
 
         client.put("/app/rewritten", "later");
+        client.put("/app/finished", "again");
+        client.delete("/app/finished");
         Map<String, String> spoilt = state("/");
         Command.Result result = tool(printed(plan, "To carry this out") + " --password=secret");
-        assertThat(result.out()).contains("3 written, at once", "written after the plan: /app/rewritten");
+        assertThat(result.out())
+                .contains("3 written, at once", "written after the plan: /app/finished, /app/rewritten");
         assertThat(result.exit()).isEqualTo(2);
-        wanted.keySet().removeAll(List.of("/app/ended", "/app/rewritten"));
+        wanted.keySet().removeAll(List.of("/app/ended", "/app/finished", "/app/rewritten"));
         assertThat(state("/"))
                 .containsAllEntriesOf(wanted)
                 .containsKeys("/app/new", "/apples")
@@ -247,12 +258,21 @@ class UndoTest {
         long before = client.put("/app/key", "the second value");
         client.compact(client.put("/app/key", "the mistake"));
         awaitArchive();
+        String branch;
         String undo = "undo /app/ --yes --to-revision=" + before + " " + backups;
         try (ServerProcess other = ServerProcess.start(Programs.real(), directory.resolve("other"))) {
 
-            Stream.of("put a 1", "put a 2", "put a 3", "compact 4")
+            Stream.of("put a 1", "put a 2", "put a 3", "compact 4", "put a 4")
                     .forEach(line -> other.ctl(line.split(" ")).success());
-            assertThat(tool(undo + " --endpoints=" + other.target()).err()).contains("another cluster");
+            assertThat(tool("log --backups=" + directory.resolve("missing") + " --endpoints=" + other.target())
+                            .success())
+                    .contains("unknown");
+            String refusal = tool(undo + " --endpoints=" + other.target()).err();
+            assertThat(refusal).contains("another cluster");
+            branch = refusal.replaceFirst("(?s).*--branch=(\\w+).*", "$1");
+            assertThat(tool("log --depth=0 --branch=" + branch + " " + backups + " --endpoints=" + other.target())
+                            .success())
+                    .containsPattern(" " + before + " +1 +0  /app/key");
         }
 
         try (Stream<Path> files = Files.walk(directory.resolve("backups"))) {
@@ -261,9 +281,44 @@ class UndoTest {
                 Files.writeString(file, Files.readString(file, ISO_8859_1).replace("second", "sec0nd"), ISO_8859_1);
             }
         }
-        assertThat(tool(undo).err()).contains("cannot be restored", "checksum");
-        assertThat(tool("log --since=2 " + backups).success()).contains("not in the archive");
+        assertThat(tool(undo).err()).contains("checksum");
+        Command.Result log = tool("log --since=2 --branch=" + branch + " " + backups);
+        assertThat(log.out() + log.err()).contains("checksum");
+
         assertThat(client.get("/app/key").orElseThrow().value()).isEqualTo("the mistake");
+    }
+
+    /** The new cluster has the same ID and revisions, as after a restore with etcd's tool. */
+    @Test
+    void shouldRefuseTheBackupsOfADiscardedHistory() throws IOException {
+        String backups = startWithBackups();
+        IntStream.range(0, 4).forEach(_ -> client.put("/app/key", "discarded"));
+        awaitArchive();
+        server.kill();
+        server.withoutData().withFlags("--backup-dir=").start();
+        Stream.of("put /app/key good", "put /app/key good", "del /app/key", "put /other 1", "put /other 2")
+                .forEach(line -> server.ctl(line.split(" ")).success());
+        // The archive ends at revision 5, so it first differs from the history, and then does not reach it.
+        for (String compacted : List.of("4", "6")) {
+            server.ctl("compact", compacted).success();
+            assertThat(tool("undo /app/ --to-revision=3 --yes " + backups).err())
+                    .contains("before a restore");
+        }
+    }
+
+    @Test
+    void shouldWriteTheOtherKeysIfOneIsRefused() {
+        start(Programs.real(), "--bcrypt-cost=4");
+        long lease = client.leases().grant(Duration.ofHours(1));
+        client.put(Op.put("/other", "x").withLease(lease));
+        client.put(Op.put("/app/leased", "x").withLease(lease));
+        client.put("/app/large", new byte[(3 << 19) - 40]);
+        long before = client.put("/app/small", "x");
+        client.delete(KeyRange.prefix("/app/"));
+        enableUsers();
+        Command.Result result = tool("undo /app/ --yes --user=app:secret --to-revision=" + before);
+        assertThat(result.out()).contains("1 written", "2 refused", "/app/large, /app/leased");
+        assertThat(result.exit()).isOne();
     }
 
     @Test
@@ -328,9 +383,13 @@ class UndoTest {
                         }
                     });
             Past past = new Past(
-                    client, revision(), new KnownTimes(RevisionTimesResponse.getDefaultInstance()), null, directory);
+                    client,
+                    revision(),
+                    new KnownTimes(RevisionTimesResponse.getDefaultInstance(), revision()),
+                    null,
+                    directory);
             try (UndoPlan plan = UndoPlan.of(
-                    past, ByteString.copyFromUtf8(prefix), new Target.AtRevision(before), revision(), false)) {
+                    past, _ -> {}, ByteString.copyFromUtf8(prefix), new Target.AtRevision(before), revision(), false)) {
                 client.leases().revoke(lease);
                 UndoWriter writer = new UndoWriter(flaky, plan);
                 writer.run(() -> false, (_, _, _) -> {});

@@ -22,7 +22,7 @@ public enum Program {
     ETCDUTL(
             "the tool for operators",
             "audit, backup, check, defrag, doctor, dump, export, hashkv, log, member, preflight, quota, recover, snapshot, top,"
- + " undo",
+                    + " undo",
             "--bump-revision, --mark-compacted, --skip-hash-check, --to-revision, --to-time");
 
     private final String role;

@@ -266,6 +266,9 @@ final class ClusterConnection {
     }
 
     EtcdUrl url(String endpoint) throws ConfigException {
+        if (endpoint.contains("@") && !endpoint.startsWith("unix")) {
+            throw new ConfigException("an endpoint must not contain a user or a password; use --user");
+        }
         String scheme = authorities.isEmpty() && certificate.isEmpty() && !trustsAll ? "http://" : "https://";
         return EndpointResolver.url(
                 (EndpointResolver.hasScheme(endpoint) ? endpoint : scheme + endpoint).replaceFirst("/$", ""));

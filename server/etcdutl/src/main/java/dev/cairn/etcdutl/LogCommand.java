@@ -2,24 +2,22 @@ package dev.cairn.etcdutl;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.backup.archive.Target;
-import dev.cairn.config.ConfigException;
 import dev.cairn.etcdutl.history.Bursts;
 import dev.cairn.etcdutl.history.ChangeReader;
 import dev.cairn.etcdutl.history.ChangeSink;
 import dev.cairn.etcdutl.history.KeyDifferences;
 import dev.cairn.etcdutl.history.TypedTime;
+import dev.cairn.etcdutl.history.WriteTime;
 import dev.cairn.json.JsonEscapes;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.KeyText;
-import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -70,19 +68,30 @@ final class LogCommand implements Callable<Integer>, KeyDifferences.Printer {
     @Override
     public Integer call() throws Exception {
         json = Main.of(spec).output().choosesJson();
-        ByteString keys = KeyText.parse(prefix);
+        ByteString keys = PastOptions.keys(prefix);
         if (depth < 0 || (diff && keys.isEmpty())) {
             throw new CommandException(
                     diff ? "--diff needs a key" : "--depth must not be negative", CommandException.BAD_ARGUMENTS);
         }
         Target start = point("--since", since);
         Target end = point("--until", until);
+        if (isBefore(end, start)) {
+            throw new CommandException("--until is before --since", CommandException.BAD_ARGUMENTS);
+        }
         PrintWriter err = spec.commandLine().getErr();
         return sources.run(cluster, keys, (_, _, _) -> {}, past -> {
             ChangeSink sink = diff ? new KeyDifferences(past, this) : new Bursts(keys, depth, this);
-            long oldest = new ChangeReader(
-                            past, this::watch, diff ? KeyRange.single(keys) : KeyRange.ofPrefix(keys), end, sink)
-                    .read(start);
+            if (start instanceof Target.AtRevision(long first) && first > past.revision() && !past.isForeign()) {
+                throw new IOException(
+                        "the cluster has not reached revision " + first + ": it is at " + past.revision());
+            }
+            ChangeReader reader = new ChangeReader(
+                    past,
+                    PastOptions.watch(cluster),
+                    diff ? KeyRange.single(keys) : KeyRange.ofPrefix(keys),
+                    end,
+                    sink);
+            long oldest = reader.read(start);
             if (!hasTitles) {
                 err.println("Nothing has changed in that period.");
             }
@@ -90,8 +99,20 @@ final class LogCommand implements Callable<Integer>, KeyDifferences.Printer {
                 err.println("The history begins after revision " + oldest + ". For earlier changes, add --since"
                         + (past.backups() == null ? " and --backups." : "."));
             }
+            if (!reader.trouble().isEmpty()) {
+                err.println("The backups lack times or changes: " + reader.trouble());
+            }
             return 0;
         });
+    }
+
+    private static boolean isBefore(@Nullable Target one, @Nullable Target other) {
+        return (one instanceof Target.AtRevision(long revision)
+                        && other instanceof Target.AtRevision(long later)
+                        && revision < later)
+                || (one instanceof Target.AtTime(Instant time)
+                        && other instanceof Target.AtTime(Instant then)
+                        && time.isBefore(then));
     }
 
     private static @Nullable Target point(String flag, Optional<String> text) throws CommandException {
@@ -103,17 +124,6 @@ final class LogCommand implements Callable<Integer>, KeyDifferences.Printer {
                 : PastOptions.time(flag, text.get());
     }
 
-    private void watch(Consumer<WatchGrpc.WatchBlockingV2Stub> request) throws IOException {
-        try {
-            cluster.callFirst(cluster.endpoints(), WatchGrpc::newBlockingV2Stub, stub -> {
-                request.accept(stub);
-                return stub;
-            });
-        } catch (ConfigException | CommandException e) {
-            throw new IOException(e.getMessage(), e);
-        }
-    }
-
     @Override
     public void line(Bursts.Line line) {
         difference(line, List.of());
@@ -121,11 +131,16 @@ final class LogCommand implements Callable<Integer>, KeyDifferences.Printer {
 
     @Override
     public void difference(Bursts.Line line, List<String> lines) {
-        Instant time = line.time();
+        WriteTime time = line.time();
         if (json) {
             out().println(new JsonWriter(JsonEscapes.PLAIN)
                     .beginObject()
-                    .optional("time", time == null ? "" : time.toString())
+                    .optional("time", time == null ? "" : time.latest().toString())
+                    .optional(
+                            "earliest_time",
+                            time == null || time.isPrecise()
+                                    ? ""
+                                    : time.earliest().toString())
                     .field("first_revision", line.first())
                     .field("last_revision", line.last())
                     .field("puts", line.puts())
@@ -136,7 +151,7 @@ final class LogCommand implements Callable<Integer>, KeyDifferences.Printer {
         } else {
             out().printf(
                             COLUMNS,
-                            time == null ? "unknown" : TypedTime.text(time),
+                            time == null ? "unknown" : (time.isPrecise() ? "" : "by ") + TypedTime.text(time.latest()),
                             revisions(line.first(), line.last()),
                             line.puts(),
                             line.deletions(),

@@ -171,7 +171,7 @@ final class MemberCommand implements Runnable {
             @Mixin ClusterOptions cluster,
             @Option(
                             names = "--pid",
- paramLabel = "PID",
+                            paramLabel = "PID",
                             description = "Process of a server on this machine. Asks its peers with its settings.")
                     Optional<Long> pid)
             throws Exception {

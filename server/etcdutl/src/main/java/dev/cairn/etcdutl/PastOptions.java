@@ -6,19 +6,23 @@ import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.client.EtcdClient;
 import dev.cairn.config.ConfigException;
 import dev.cairn.etcdutl.history.ClusterBackups;
+import dev.cairn.etcdutl.history.HistoryWatch;
 import dev.cairn.etcdutl.history.KnownTimes;
 import dev.cairn.etcdutl.history.Past;
 import dev.cairn.etcdutl.history.TypedTime;
 import dev.cairn.files.Directories;
 import dev.cairn.mvcc.KeyRange;
+import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.cairnpb.NoArguments;
 import dev.cairn.proto.cairnpb.RevisionTimesResponse;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.ResponseHeader;
+import dev.cairn.proto.etcdserverpb.WatchGrpc;
 import dev.cairn.storage.snapshot.WorkProgress;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.ParseException;
@@ -69,8 +73,12 @@ final class PastOptions {
                 .build();
         ResponseHeader now = cluster.callFirst(cluster.endpoints(), KVGrpc::newBlockingStub, kv -> kv.range(probe))
                 .getHeader();
-        KnownTimes times = times(cluster);
+        // The member's times are not those of another branch.
+        KnownTimes times = new KnownTimes(
+                branch.isPresent() ? RevisionTimesResponse.getDefaultInstance() : times(cluster), now.getRevision());
         Path scratch = Files.createTempDirectory(tempDir, "cairn-past-");
+        // Downloads have the values of all keys, so a signal must not leave them behind.
+        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> deleteAtExit(scratch)));
         try (EtcdClient client = cluster.client()) {
             OptionalLong chosen =
                     branch.isEmpty() ? OptionalLong.empty() : OptionalLong.of(PointOptions.branchId(branch.get()));
@@ -91,14 +99,45 @@ final class PastOptions {
         }
     }
 
-    private static KnownTimes times(ClusterConnection cluster) throws IOException, ConfigException {
+    private static void deleteAtExit(Path scratch) {
         try {
-            return new KnownTimes(cluster.callCairn(admin ->
-                    admin.withDeadlineAfter(Duration.ofSeconds(5)).revisionTimes(NoArguments.getDefaultInstance())));
+            Directories.deleteTree(scratch);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static RevisionTimesResponse times(ClusterConnection cluster) throws IOException, ConfigException {
+        try {
+            return cluster.callCairn(admin ->
+                    admin.withDeadlineAfter(Duration.ofSeconds(5)).revisionTimes(NoArguments.getDefaultInstance()));
         } catch (CommandException | StatusRuntimeException e) {
             // The cluster is etcd, and has no replica that responds.
-            return new KnownTimes(RevisionTimesResponse.getDefaultInstance());
+            return RevisionTimesResponse.getDefaultInstance();
         }
+    }
+
+    static HistoryWatch watch(ClusterConnection cluster) {
+        return request -> {
+            try {
+                cluster.callFirst(cluster.endpoints(), WatchGrpc::newBlockingV2Stub, stub -> {
+                    request.accept(stub);
+                    return stub;
+                });
+            } catch (ConfigException | CommandException e) {
+                throw new IOException(e.getMessage(), e);
+            }
+        };
+    }
+
+    /** The JVM has replaced the bytes of the command line that are no text. */
+    static ByteString keys(String prefix) throws CommandException {
+        if (prefix.indexOf('\uFFFD') >= 0) {
+            throw new CommandException(
+                    "the prefix has bytes that are no text; escape them as the help shows",
+                    CommandException.BAD_ARGUMENTS);
+        }
+        return KeyText.parse(prefix);
     }
 
     static Target.AtTime time(String flag, String text) throws CommandException {

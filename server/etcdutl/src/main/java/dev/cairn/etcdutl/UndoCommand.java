@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
             "Brings the deleted and changed keys below a prefix back to an earlier point, and leaves all others alone.",
             "Prints a plan, and acts only with --yes."
         },
-        footer = "Exit status: 0 planned or done, 1 failed or interrupted, 2 done except for conflicts.",
+        footer = "Exit status: 0 planned or done, 1 failed, 2 done except for conflicts, 128 and more after a signal.",
         mixinStandardHelpOptions = true)
 final class UndoCommand implements Callable<Integer> {
     private static final int CONFLICTS = 2;
@@ -80,11 +80,11 @@ final class UndoCommand implements Callable<Integer> {
         UndoReport report = new UndoReport(
                 spec.commandLine().getOut(), Main.of(spec).output().choosesJson());
         Target target = target();
-        ByteString keys = KeyText.parse(prefix);
+        ByteString keys = PastOptions.keys(prefix);
         try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr())) {
             return sources.run(cluster, keys, progress, past -> {
                 long planned = plannedAt.orElse(past.revision());
-                try (UndoPlan plan = UndoPlan.of(past, keys, target, planned, deletesNew)) {
+                try (UndoPlan plan = UndoPlan.of(past, PastOptions.watch(cluster), keys, target, planned, deletesNew)) {
                     progress.endLine();
                     String command = command(plan.revision(), planned, deletesNew, true) + " --yes";
                     report.plan(KeyText.of(keys), plan, planned, deletesNew);
@@ -92,7 +92,7 @@ final class UndoCommand implements Callable<Integer> {
                         return write(past, plan, command, report, progress);
                     }
                     report.end(plan.writes() == 0 ? "" : command);
-                    return 0;
+                    return acts && plan.tally(UndoPlan.Change.CONFLICT).count() > 0 ? CONFLICTS : 0;
                 }
             });
         }
@@ -128,7 +128,8 @@ final class UndoCommand implements Callable<Integer> {
             try {
                 writer.run(() -> interrupted, progress);
             } catch (EtcdException | IOException e) {
-                failure = String.valueOf(e.getMessage());
+                // The client's advice after the semicolon is for programs.
+                failure = String.valueOf(e.getMessage()).replaceFirst("; log in as .*", "");
             }
             progress.endLine();
             boolean isDone =
@@ -142,9 +143,12 @@ final class UndoCommand implements Callable<Integer> {
             if (!failure.isEmpty()) {
                 spec.commandLine().getErr().println("Error: " + failure);
             }
-            return !isDone
-                    ? CommandException.FAILURE
-                    : writer.tally(UndoWriter.Outcome.CONFLICT).count() > 0 ? CONFLICTS : 0;
+            if (!isDone || writer.tally(UndoWriter.Outcome.REFUSED).count() > 0) {
+                return CommandException.FAILURE;
+            }
+            long conflicts = writer.tally(UndoWriter.Outcome.CONFLICT).count()
+                    + plan.tally(UndoPlan.Change.CONFLICT).count();
+            return conflicts > 0 ? CONFLICTS : 0;
         } finally {
             reported.complete(null);
         }

@@ -16,6 +16,7 @@ final class UndoReport {
     private final boolean asJson;
     private final JsonWriter json = new JsonWriter(JsonEscapes.PLAIN).beginObject();
     private boolean hasActed;
+    private boolean isRest;
 
     UndoReport(PrintWriter out, boolean asJson) {
         this.out = out;
@@ -23,6 +24,7 @@ final class UndoReport {
     }
 
     void plan(String prefix, UndoPlan plan, long plannedAt, boolean deletesNew) {
+        isRest = plan.tally(Change.ALREADY).count() > 0;
         json.field("prefix", prefix).field("to_revision", plan.revision()).field("planned_at", plannedAt);
         json.field("source", plan.source())
                 .optional("notes", plan.doubts())
@@ -40,6 +42,8 @@ final class UndoReport {
                         case CREATED ->
                             deletesNew ? "created, to delete" : "created, to keep unless you add --delete-new";
                         case LEASE_ENDED -> "to leave, because their lease has ended";
+                        case ALREADY -> "were already set back";
+                        case CONFLICT -> "to leave, because they were written after the plan";
                     });
         }
         json.endObject();
@@ -69,6 +73,8 @@ final class UndoReport {
                         case ALREADY -> "were already as wanted";
                         case CONFLICT -> "left, because they were written after the plan";
                         case LEASE_ENDED -> "left, because their lease has ended";
+                        case REFUSED ->
+                            "refused, because they are too large, or the user may not write all keys of their lease";
                         case UNKNOWN -> "may or may not be written";
                     });
         }
@@ -78,7 +84,7 @@ final class UndoReport {
         json.field("not_done", writer.left()).optional("first_revision", first).optional("last_revision", last);
         json.endObject().optional("undo_command", inverse);
         if (!inverse.isEmpty()) {
-            say("To undo this: " + inverse);
+            say((isRest ? "To undo this run, but not the earlier ones: " : "To undo this: ") + inverse);
         }
     }
 
@@ -99,7 +105,7 @@ final class UndoReport {
                 .endObject();
         if (keys.count() > 0) {
             // The plan has shown examples of the keys that are now as wanted.
-            boolean isAsPlanned = kind == Outcome.WRITTEN || kind == Outcome.ALREADY;
+            boolean isAsPlanned = kind == Outcome.WRITTEN || kind == Outcome.ALREADY || kind == Change.ALREADY;
             say("%9d %s".formatted(keys.count(), words)
                     + (isAsPlanned
                             ? ""

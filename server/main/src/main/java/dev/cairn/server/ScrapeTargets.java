@@ -19,13 +19,22 @@ final class ScrapeTargets {
         JsonWriter json = new JsonWriter().beginArray();
         for (Member member : members) {
             boolean sharesHost = members.stream()
-                    .anyMatch(other -> other.id() != member.id() && other.started() && host(other).equals(host(member)));
+                    .anyMatch(other -> other.id() != member.id()
+                            && other.started()
+                            && host(other).equals(host(member)));
             if (!sharesHost) {
-                json.beginObject().name("targets").strings(List.of(host(member) + ":" + metricsPort)).endObject();
+                json.beginObject()
+                        .name("targets")
+                        .strings(List.of(host(member) + ":" + metricsPort))
+                        .endObject();
             } else if (!member.clientUrls().isEmpty()) {
                 String[] url = member.clientUrls().getFirst().split("://", 2);
                 json.beginObject().name("targets").strings(List.of(url[url.length - 1]));
-                json.name("labels").beginObject().field("__scheme__", url[0]).endObject().endObject();
+                json.name("labels")
+                        .beginObject()
+                        .field("__scheme__", url[0])
+                        .endObject()
+                        .endObject();
             }
         }
         return json.endArray().toString();

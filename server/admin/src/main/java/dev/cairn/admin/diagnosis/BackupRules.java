@@ -98,7 +98,10 @@ final class BackupRules {
         List<String> evidence = new ArrayList<>();
         if (member.hasReport() && !member.getLearner() && !member.getReport().hasBackups()) {
             // Backups that only a replica writes are a choice.
-            cluster.membersThat(other -> !other.getLearner() && other.getReport().hasBackups()).stream()
+            cluster
+                    .membersThat(
+                            other -> !other.getLearner() && other.getReport().hasBackups())
+                    .stream()
                     .limit(1)
                     .forEach(other -> evidence.add(name + " has no --backup-dir, unlike " + Texts.name(other)));
         } else if (backups(member).getKeyMissing()) {

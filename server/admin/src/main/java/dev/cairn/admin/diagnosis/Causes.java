@@ -120,18 +120,19 @@ final class Causes {
             joined.stream()
                     .filter(earlier -> earlier.getKind().equals(finding.getKind()))
                     .filter(earlier -> JOINED_FOR_ALL.contains(FindingKind.of(finding))
-                            || (JOINED.contains(FindingKind.of(finding)) && earlier.getMembersList().equals(finding.getMembersList())))
+                            || (JOINED.contains(FindingKind.of(finding))
+                                    && earlier.getMembersList().equals(finding.getMembersList())))
                     .findAny()
-                    .ifPresentOrElse(
-                            earlier -> join(earlier, finding),
-                            () -> joined.add(finding.toBuilder()));
+                    .ifPresentOrElse(earlier -> join(earlier, finding), () -> joined.add(finding.toBuilder()));
         }
         return joined;
     }
 
     private static void join(Finding.Builder earlier, Finding later) {
         later.getEvidenceList().forEach(line -> addOnce(earlier, line));
-        later.getMembersList().stream().filter(id -> !earlier.getMembersList().contains(id)).forEach(earlier::addMembers);
+        later.getMembersList().stream()
+                .filter(id -> !earlier.getMembersList().contains(id))
+                .forEach(earlier::addMembers);
     }
 
     private static void addOnce(Finding.Builder finding, String evidence) {
@@ -150,11 +151,12 @@ final class Causes {
                 .toList();
         return switch (FindingKind.of(effect)) {
             // The slowness of the members that run is not what keeps a majority from responding.
-            case NO_LEADER -> ofKinds(
-                    effect.getSummary().equals(MemberRules.QUORUM_LOST)
-                            ? OF_NO_LEADER.subList(0, OF_NO_LEADER.indexOf(SLOW_DISK))
-                            : OF_NO_LEADER,
-                    findings);
+            case NO_LEADER ->
+                ofKinds(
+                        effect.getSummary().equals(MemberRules.QUORUM_LOST)
+                                ? OF_NO_LEADER.subList(0, OF_NO_LEADER.indexOf(SLOW_DISK))
+                                : OF_NO_LEADER,
+                        findings);
             case FAILING_REQUESTS, SLOW_REQUESTS ->
                 Stream.concat(
                         ofKinds(List.of(MEMBER_STUCK, MEMBER_CUT_OFF, FULL_QUEUE), own), ofKinds(OF_FAILURES, all));
@@ -177,7 +179,8 @@ final class Causes {
 
     private static void absorb(Finding.Builder cause, Finding.Builder effect) {
         cause.setSeverity(Collections.max(List.of(cause.getSeverity(), effect.getSeverity())))
-                .addEvidence("effect: " + effect.getSummary() + (effect.getEvidenceCount() == 0 ? "" : ": " + effect.getEvidence(0)));
+                .addEvidence("effect: " + effect.getSummary()
+                        + (effect.getEvidenceCount() == 0 ? "" : ": " + effect.getEvidence(0)));
         effect.getEvidenceList().stream()
                 .filter(line -> line.startsWith("effect: "))
                 .forEach(cause::addEvidence);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberRules {
     static final String QUORUM_LOST = "No leader: the quorum is lost";
 
- /** The number of elections in ten minutes that raises a finding. Leadership transfers do not count. */
+    /** The number of elections in ten minutes that raises a finding. Leadership transfers do not count. */
     private static final long ELECTIONS_MIN = 4;
 
     private static final long SLOW_MEDIAN_MICROS = 50_000;
@@ -92,9 +92,7 @@ final class MemberRules {
         Finding.Builder finding = FindingKind.NO_LEADER
                 .finding(
                         Severity.CRITICAL,
-                        cluster.hasQuorum()
-                                ? "No leader, although a majority responds"
-                                : QUORUM_LOST)
+                        cluster.hasQuorum() ? "No leader, although a majority responds" : QUORUM_LOST)
                 .addEvidence(cluster.askerName() + " knows that " + (voters.size() - silent.size()) + " of "
                         + voters.size() + " voters run, itself included; a quorum is " + (voters.size() / 2 + 1));
         if (voters.stream().anyMatch(voter -> voter.getObstacle() == Obstacle.CERTIFICATE)) {

@@ -9,6 +9,7 @@ import dev.cairn.loops.Watchdog;
 import dev.cairn.member.MemberCore;
 import dev.cairn.member.Replication;
 import dev.cairn.member.apply.Alarms;
+import dev.cairn.member.apply.ContactCheck;
 import dev.cairn.member.guard.PeerState;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.Roster;
@@ -91,9 +92,7 @@ public final class SelfObserver {
     private final Trends trends = new Trends();
     private final ServerConfig config;
     private final MemberCore core;
-    // An entry that was committed at a time. Once it is applied, the member has all writes up to that time.
-    private long awaitedIndex;
-    private long awaitedMillis;
+    private final ContactCheck contact;
 
     private long compactedRevision;
     private volatile long compactedNanos = startNanos;
@@ -121,6 +120,7 @@ public final class SelfObserver {
         this.metrics = metrics;
         this.stall = stall;
         status = replication.status();
+        contact = new ContactCheck(core.stateMachine().times(), replication.reads(), config.electionTimeoutMillis());
         store = core.stateMachine().store();
         compactsItself = switch (config.autoCompactionMode()) {
             case PERIODIC -> config.autoCompactionPeriod().compareTo(Duration.ZERO) > 0;
@@ -176,13 +176,7 @@ public final class SelfObserver {
                         roster.repairing()),
                 wallMillis);
         timeline.observe(status.hasLeader(), wallMillis, System.nanoTime());
-        if (status.appliedIndex() >= awaitedIndex) {
-            core.stateMachine().times().confirm(awaitedMillis);
-            if (published.isDone() && status.hasLeader()) {
-                awaitedIndex = status.committedIndex();
-                awaitedMillis = wallMillis;
-            }
-        }
+        contact.observe(wallMillis, status.hasLeader() ? term : 0, status.committedIndex(), status.appliedIndex());
     }
 
     private static Set<Long> ids(List<Member> members, LongPredicate chosen) {

@@ -38,7 +38,12 @@ final class SettingRules {
                 findings.add(difference(setting, groups, detail));
             }
         }
-        Map<String, List<MemberOverview>> versions = groups(cluster, SettingRules::version);
+        Map<String, List<MemberOverview>> versions =
+                groups(cluster, SettingRules::version); // A replica beside voters that all run etcd is meant to stay.
+        if (cluster.membersThat(member -> !member.getLearner() && member.hasReport())
+                .isEmpty()) {
+            versions.values().removeIf(group -> group.stream().allMatch(MemberOverview::hasReport));
+        }
         if (versions.size() > 1) {
             findings.add(FindingKind.DIFFERENT_VERSIONS
                     .finding(Severity.NOTICE, "The members run different versions")

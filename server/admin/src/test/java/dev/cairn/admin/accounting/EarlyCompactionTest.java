@@ -30,7 +30,7 @@ class EarlyCompactionTest {
     private final List<Long> proposed = new CopyOnWriteArrayList<>();
     private long compactable = Long.MAX_VALUE;
     private final BackupStatus.Builder backups = BackupStatus.newBuilder();
- private boolean leads = true;
+    private boolean leads = true;
 
     /** Writes values to so many keys in turn, until the store uses this share of the quota. */
     private void fill(int keys, double share) throws KvException {

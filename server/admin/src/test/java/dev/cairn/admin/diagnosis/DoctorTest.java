@@ -460,9 +460,10 @@ class DoctorTest {
     }
 
     @Test
-    void shouldJudgeBackupsByTheLeader() {        report(2).getBackupsBuilder().setIntervalSeconds(3600).setLastSuccessSeconds(1);
+    void shouldJudgeBackupsByTheLeader() {
+        report(2).getBackupsBuilder().setIntervalSeconds(3600).setLastSuccessSeconds(1);
         report(3).getBackupsBuilder();
-assertThat(only("stale-backups", Severity.WARNING)).contains("the leader member1 has not");
+        assertThat(only("stale-backups", Severity.WARNING)).contains("the leader member1 has not");
         BackupStatus.Builder backups = report(1).getBackupsBuilder().setIntervalSeconds(3600);
         assertThat(kinds()).isEmpty();
         backups.setLastSuccessSeconds(NOW_SECONDS - 7000);
@@ -480,10 +481,11 @@ assertThat(only("stale-backups", Severity.WARNING)).contains("the leader member1
         BackupStatus.Builder backups =
                 report(2).getBackupsBuilder().setIntervalSeconds(3600).setCanStandIn(true);
         report(3).getBackupsBuilder();
-assertThat(only("stale-backups", Severity.WARNING)).contains("no member takes the backups in its place");        backups.setWriting(true).setLastSuccessSeconds(NOW_SECONDS);
+        assertThat(only("stale-backups", Severity.WARNING)).contains("no member takes the backups in its place");
+        backups.setWriting(true).setLastSuccessSeconds(NOW_SECONDS);
         assertThat(only("stale-backups", Severity.WARNING)).contains("member1 has no --backup-dir");
         report(1).getBackupsBuilder();
-assertThat(kinds()).isEmpty();
+        assertThat(kinds()).isEmpty();
         report(1).getBackupsBuilder().setFailure("no space left");
         assertThat(only("stale-backups", Severity.WARNING)).contains("member1 cannot write backups: no space left");
         report(1).getBackupsBuilder().setKeyMissing(true);
@@ -492,9 +494,10 @@ assertThat(kinds()).isEmpty();
 
     @Test
     void shouldWarnOfDifferentKeysForBackups() {
-        report(1).getBackupsBuilder().setKeyId("one");        report(2).getBackupsBuilder().setKeyId("one");
+        report(1).getBackupsBuilder().setKeyId("one");
+        report(2).getBackupsBuilder().setKeyId("one");
         report(3).getBackupsBuilder().setKeyId("one");
-assertThat(kinds()).isEmpty();
+        assertThat(kinds()).isEmpty();
         report(2).getBackupsBuilder().setKeyId("two");
         assertThat(only("stale-backups", Severity.WARNING)).contains("different keys", "member2 encrypts with key two");
     }
@@ -710,6 +713,15 @@ assertThat(kinds()).isEmpty();
     void shouldNotCountPlannedHandOvers() {
         vitals(2).setInstance(7).setElections(9).setHandOvers(6);
         assertThat(kinds()).isEmpty();
+    }
+
+    @Test
+    void shouldNotTakeAReplicaOfEtcdForAnUpgrade() {
+        row(2).clearReport();
+        row(3).clearReport();
+        assertThat(kinds()).contains("different-versions");
+        row(1).setLearner(true);
+        assertThat(kinds()).doesNotContain("different-versions");
     }
 
     @Test
@@ -1040,7 +1052,8 @@ assertThat(kinds()).isEmpty();
     void shouldGiveOneFindingForAllVotersThatCouldNotWriteBackups() {
         report(1).getBackupsBuilder().setWriting(true);
         report(2).getBackupsBuilder().setFailure("permission denied");
-        assertThat(only("stale-backups", Severity.WARNING)).contains("permission denied", "member3 has no --backup-dir");
+        assertThat(only("stale-backups", Severity.WARNING))
+                .contains("permission denied", "member3 has no --backup-dir");
         report(2).clearBackups();
         row(1).setLearner(true);
         assertThat(kinds()).as("only a replica writes them").isEmpty();

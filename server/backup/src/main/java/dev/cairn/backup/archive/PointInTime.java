@@ -49,10 +49,10 @@ public final class PointInTime {
      * A working archive writes a record every ten seconds, even if nothing changes. A longer silence than this means
      * that the archive or the cluster had stopped.
      */
-    private static final Duration SILENCE_MAX = Duration.ofSeconds(15);
+    public static final Duration SILENCE_MAX = Duration.ofSeconds(15);
 
     /** A working archive records a change within a second, so a record this close to a time may stand for it. */
-    private static final Duration RESOLUTION = Duration.ofSeconds(2);
+    public static final Duration RESOLUTION = Duration.ofSeconds(2);
 
     /** A new writer creates its first segment within this time after the election, unless its directory fails. */
     private static final Duration TAKE_OVER_MAX = Duration.ofMinutes(1);

@@ -201,7 +201,10 @@ final class Recorder {
         long revision = tail.released();
         List<ArchivedSettings> settings = settingsUpTo(revision);
         TableChanges changes = journal.next(revision, revision);
-        boolean quiet = current == revision && host.nanos().nanos() - quietSinceNanos >= QUIET_NANOS;
+        // A member without a leader does not know that nothing was written.
+        boolean quiet = current == revision
+                && host.status().hasLeader()
+                && host.nanos().nanos() - quietSinceNanos >= QUIET_NANOS;
         if (quiet || settingsIndex > archivedIndex || journal.hasAdvanced()) {
             long at = settings.isEmpty() && changes.changes().isEmpty()
                     ? time

@@ -139,13 +139,14 @@ public final class PeerQueries {
 
     /** Whether a member of the cluster completes a linearizable read at the URL. Fails for etcd 3.4. Does not block. */
     public CompletableFuture<Boolean> serves(String url, long clusterId, Duration limit) {
-        return client.get(url, BARRIER, limit)
-                .handle((reply, _) -> {
-                    if (reply != null && reply.status() == 404) {
-                        throw new CompletionException(new IOException(url + " cannot be asked there; use --endpoints"));
-                    }
-                    return reply != null && reply.status() == 200 && MemberIdentity.hex(clusterId).equals(reply.header(CLUSTER_ID));
-                });
+        return client.get(url, BARRIER, limit).handle((reply, _) -> {
+            if (reply != null && reply.status() == 404) {
+                throw new CompletionException(new IOException(url + " cannot be asked there; use --endpoints"));
+            }
+            return reply != null
+                    && reply.status() == 200
+                    && MemberIdentity.hex(clusterId).equals(reply.header(CLUSTER_ID));
+        });
     }
 
     /** Whether any of the members reports that the cluster is being downgraded. Blocks. */

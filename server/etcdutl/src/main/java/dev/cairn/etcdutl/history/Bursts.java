@@ -31,7 +31,7 @@ public final class Bursts implements ChangeSink {
      * @param isOneKey whether all changes are of that key
      */
     public record Line(
-            @Nullable Instant time,
+            @Nullable WriteTime time,
             long first,
             long last,
             long puts,
@@ -54,7 +54,7 @@ public final class Bursts implements ChangeSink {
 
         Burst(Commit commit) {
             folder = folderOf(commit);
-            lastTime = commit.time();
+            lastTime = latest(commit.time());
             long changes = commit.puts() + commit.deletions();
             line = new Line(
                     commit.time(),
@@ -71,9 +71,12 @@ public final class Bursts implements ChangeSink {
             return folder.equals(next.folder) && (line.deletions() > 0) == (next.line.deletions() > 0);
         }
 
-        /** Without times, a deletion must not vanish inside a line that spans the whole history. */
+        /** A line on both sides of a deletion would hide what came first. With times, single ones are usual traffic. */
         boolean endsBefore(Burst next) {
-            Instant begun = line.time();
+            if (next.line.deletions() > 1 && !isOfKind(next) && folder.startsWith(next.folder)) {
+                return true;
+            }
+            Instant begun = latest(line.time());
             Instant time = next.lastTime;
             if (begun == null || lastTime == null || time == null) {
                 return next.line.first() - line.last() > PAUSE_REVISIONS_MAX
@@ -139,6 +142,10 @@ public final class Bursts implements ChangeSink {
     public void end() {
         waiting.forEach(burst -> printer.line(burst.line));
         waiting.clear();
+    }
+
+    private static @Nullable Instant latest(@Nullable WriteTime time) {
+        return time == null ? null : time.latest();
     }
 
     static ByteString commonPrefix(ByteString one, ByteString other) {

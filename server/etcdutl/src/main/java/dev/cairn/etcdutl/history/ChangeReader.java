@@ -1,7 +1,9 @@
 package dev.cairn.etcdutl.history;
 
+import dev.cairn.backup.archive.ArchiveException;
 import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.ArchiveVisitor;
+import dev.cairn.backup.destination.Branch;
 import dev.cairn.etcdutl.history.ChangeSink.Commit;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.snapshot.RevisionTail;
@@ -32,14 +34,16 @@ public final class ChangeReader implements ArchiveVisitor {
     private long passedRevision;
     private boolean isOver;
 
+    private String trouble = "";
+
     /** @param end null for the present */
     public ChangeReader(Past past, HistoryWatch watch, KeyRange range, @Nullable Target end, ChangeSink sink) {
         this.past = past;
         this.watch = watch;
         this.range = range;
         this.sink = sink;
-        lastRevision =
-                end instanceof Target.AtRevision(long revision) ? Math.min(revision, past.revision()) : past.revision();
+        long newest = past.isForeign() ? Long.MAX_VALUE : past.revision();
+        lastRevision = end instanceof Target.AtRevision(long revision) ? Math.min(revision, newest) : newest;
         until = end instanceof Target.AtTime(Instant time) ? time : Instant.MAX;
     }
 
@@ -49,11 +53,10 @@ public final class ChangeReader implements ArchiveVisitor {
      * @param start null for the whole history of the cluster
      */
     public long read(@Nullable Target start) throws IOException {
-        oldest = past.oldestRevision(range);
+        oldest = past.isForeign() ? 1 : past.oldestRevision(range);
         ClusterBackups backups = past.backups();
-        if ((start instanceof Target.AtTime || !until.equals(Instant.MAX))
-                && backups == null
-                && past.times().seen().getSpansCount() == 0) {
+        boolean needsTimes = start instanceof Target.AtTime || !until.equals(Instant.MAX);
+        if (needsTimes && backups == null && past.times().seen().getSpansCount() == 0) {
             throw new IOException("etcd keeps no times; give revisions, or " + Past.NEEDS_BACKUPS);
         }
         long after = start instanceof Target.AtRevision(long first) ? Math.max(1, first - 1) : oldest;
@@ -67,20 +70,44 @@ public final class ChangeReader implements ArchiveVisitor {
         boolean historySuffices = from instanceof Target.AtRevision
                 && after >= oldest
                 && (after >= lastRevision || past.times().timeOf(after + 1) != null);
-        if (backups != null && backups.isForeign()) {
-            backups.readArchive(start instanceof Target.AtTime ? start : from, this);
-        } else {
-            fromHistory(backups == null || historySuffices ? after : backups.readArchive(from, this), lastRevision);
+        if (backups != null && (!historySuffices || past.isForeign())) {
+            Branch branch = branch(backups, needsTimes || after < oldest || past.isForeign());
+            after = branch == null ? after : backups.readArchive(branch, from, this);
+        }
+        if (!past.isForeign()) {
+            fromHistory(after, lastRevision);
         }
         finishRevision();
         sink.end();
         return oldest;
     }
 
+    /** @param isNeeded otherwise the backups only add times, and the result is null if they are unusable */
+    private @Nullable Branch branch(ClusterBackups backups, boolean isNeeded) throws IOException {
+        try {
+            return backups.branch(past, range);
+        } catch (IOException e) {
+            if (isNeeded) {
+                throw e;
+            }
+            trouble = String.valueOf(e.getMessage());
+            return null;
+        }
+    }
+
+    /** Why the backups have not given all times or changes; empty if nothing is wrong with them. */
+    public String trouble() {
+        return trouble;
+    }
+
+    @Override
+    public void damage(ArchiveException reason) {
+        trouble = String.valueOf(reason.getMessage());
+    }
+
     @Override
     public void gap(long after, long upTo) throws IOException {
-        ClusterBackups backups = past.backups();
-        if (backups != null && backups.isForeign()) {
+        if (past.isForeign()) {
             missing(after, upTo);
         } else {
             fromHistory(after, Math.min(upTo, lastRevision));
@@ -88,19 +115,18 @@ public final class ChangeReader implements ArchiveVisitor {
     }
 
     @Override
-    public boolean rows(Instant time, List<RevisionTail.Row> rows) throws IOException {
+    public boolean rows(Instant earliest, Instant time, List<RevisionTail.Row> rows) throws IOException {
         for (RevisionTail.Row row : rows) {
             long revision = row.revision().main();
             KeyValue change = KeyValue.parseFrom(row.keyValue());
             if (!change.getKey().isEmpty() && range.contains(change.getKey())) {
                 add(
                         change.toBuilder().setModRevision(revision).build(),
-                        Objects.requireNonNullElse(past.times().timeOf(revision), time));
+                        Objects.requireNonNullElse(past.times().timeOf(revision), new WriteTime(earliest, time)));
             }
             isOver |= revision > lastRevision;
         }
-        // The archive is a little later than the writes.
-        isOver |= time.minusSeconds(2).isAfter(until);
+        isOver |= earliest.isAfter(until);
         return !isOver;
     }
 
@@ -140,7 +166,8 @@ public final class ChangeReader implements ArchiveVisitor {
         }
     }
 
-    private void add(KeyValue change, @Nullable Instant time) {
+    private void add(KeyValue change, @Nullable WriteTime time) {
+        sink.change(change);
         long revision = change.getModRevision();
         if (unfinished != null && unfinished.revision() != revision) {
             finishRevision();
@@ -164,11 +191,11 @@ public final class ChangeReader implements ArchiveVisitor {
             return;
         }
         passedRevision = commit.revision();
-        Instant time = commit.time();
-        isOver |= commit.revision() > lastRevision || (time != null && time.isAfter(until));
-        boolean isInPeriod =
-                commit.revision() <= lastRevision && (time == null || !(time.isBefore(since) || time.isAfter(until)));
-        if (isInPeriod) {
+        WriteTime time = commit.time();
+        boolean isLater = commit.revision() > lastRevision
+                || (time != null && time.earliest().isAfter(until));
+        isOver |= isLater;
+        if (!isLater && (time == null || !time.latest().isBefore(since))) {
             sink.commit(commit);
         }
     }

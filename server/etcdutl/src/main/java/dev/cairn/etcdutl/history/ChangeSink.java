@@ -2,7 +2,6 @@ package dev.cairn.etcdutl.history;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.proto.mvccpb.KeyValue;
-import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the changes of a period, in their order. */
@@ -10,11 +9,14 @@ public interface ChangeSink {
     /**
      * The changes of one revision.
      *
-     * @param time by which it was written; null if that is unknown
+     * @param time null if that is unknown
      * @param keys the longest prefix of all its keys
      * @param last the last of its changes, with the version 0 for a deletion
      */
-    record Commit(long revision, @Nullable Instant time, long puts, long deletions, ByteString keys, KeyValue last) {}
+    record Commit(long revision, @Nullable WriteTime time, long puts, long deletions, ByteString keys, KeyValue last) {}
+
+    /** One change, before its commit. After a failed source, it may be repeated. */
+    default void change(KeyValue change) {}
 
     void commit(Commit commit);
 

@@ -15,7 +15,6 @@ import dev.cairn.storage.snapshot.TableSource;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -26,14 +25,13 @@ public final class ClusterBackups {
         BackupSource open() throws IOException;
     }
 
-    private static final long RUN_BYTES = 16 << 20;
-
     private final Place place;
     private final OptionalLong branch;
     private final long clusterId;
     private final Path scratch;
     private final WorkProgress progress;
     private @Nullable BranchChoice choice;
+    private @Nullable Branch chosen;
 
     /** @param branch with it, the backups may be those of another cluster */
     public ClusterBackups(Place place, OptionalLong branch, long clusterId, Path scratch, WorkProgress progress) {
@@ -57,24 +55,44 @@ public final class ClusterBackups {
     }
 
     /** @throws ArchiveException if a gap, a pause or damage hides the point */
-    PointInTime find(Target target) throws IOException {
-        BackupSource.Found found = choice().find(target, branch, /* withoutHash= */ false);
-        requireOwn(found.branch());
-        return found.point();
+    PointInTime find(Past past, KeyRange range, Target target) throws IOException {
+        long id = branch(past, range).id();
+        // A branch that is named is also read if two copies of a member have written it.
+        OptionalLong named = isForeign() || choice().live().size() == 1 ? branch : OptionalLong.of(id);
+        return choice().find(target, named, /* withoutHash= */ false).point();
     }
 
-    private void requireOwn(Branch found) throws IOException {
-        if (!isForeign() && !found.directory().startsWith(BackupDirectory.hex(clusterId))) {
-            throw new ArchiveException("the backups are those of another cluster than " + BackupDirectory.hex(clusterId)
-                    + "; to use them all the same, name their branch:" + choice().list(List.of(found)));
+    /** The branch that the operator has named, or else the one that has the history of the cluster. */
+    Branch branch(Past past, KeyRange range) throws IOException {
+        if (chosen == null) {
+            chosen = branch.isPresent() ? choice().branchOf(branch.getAsLong()) : own(past, range);
         }
+        return chosen;
+    }
+
+    private Branch own(Past past, KeyRange range) throws IOException {
+        String reason = "the backups are those of another cluster than " + BackupDirectory.hex(clusterId);
+        for (Branch each : choice().live().reversed()) {
+            if (each.directory().startsWith(BackupDirectory.hex(clusterId))) {
+                BranchCheck check = new BranchCheck(past, range);
+                if (check.agrees(choice(), each)) {
+                    return each;
+                }
+                ArchiveException damage = check.damage();
+                reason =
+                        "the archive differs from the cluster's history, or does not reach it, so it may be from before"
+                                + " a restore" + (damage == null ? "" : " (" + damage.getMessage() + ")");
+            }
+        }
+        throw new ArchiveException(
+                reason + "; to use the backups all the same, name their branch:" + choice().list(choice().branches()));
     }
 
     /** Writes the keys of the range that exist at the point, in their order. */
     void read(PointInTime point, KeyRange range, Spool out) throws IOException {
         // The search has compared the checksum.
         try (DatabaseFile full = DatabaseFile.open(point.full().file(), /* withoutHash= */ true, progress);
-                NewestVersions versions = new NewestVersions(scratch, RUN_BYTES)) {
+                NewestVersions versions = new NewestVersions(scratch, NewestVersions.RUN_BYTES)) {
             TableSource content = point.from(full);
             content.visit(new TableSource.Visitor() {
                 private boolean inKeys;
@@ -98,18 +116,12 @@ public final class ClusterBackups {
                     }
                 }
             });
-            versions.writeTo(out);
+            versions.writeTo(out, /* withDeletions= */ false);
         }
     }
 
     /** See {@link BranchChoice#readArchive}. */
-    long readArchive(Target start, ArchiveVisitor visitor) throws IOException {
-        List<Branch> live = branch.isPresent() ? List.of(choice().branchOf(branch.getAsLong())) : choice().live();
-        if (live.size() != 1) {
-            throw new ArchiveException(
-                    "the backups have several branches; name one:" + choice().list(choice().branches()));
-        }
-        requireOwn(live.getFirst());
-        return choice().readArchive(live.getFirst(), start, visitor);
+    long readArchive(Branch read, Target start, ArchiveVisitor visitor) throws IOException {
+        return choice().readArchive(read, start, visitor);
     }
 }

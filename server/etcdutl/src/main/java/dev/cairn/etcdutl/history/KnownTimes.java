@@ -13,11 +13,9 @@ import org.jspecify.annotations.Nullable;
  * When the revisions were written, as a member of Cairn has seen it. Immutable.
  *
  * @param seen empty if no such member has responded
+ * @param revision that of the cluster, when the command began
  */
-public record KnownTimes(RevisionTimesResponse seen) {
-    /** A member confirms several times a second that it is up to date. */
-    private static final long CONFIRMED_MILLIS = 2000;
-
+public record KnownTimes(RevisionTimesResponse seen, long revision) {
     /** Beyond this, a span says too little about its revisions. */
     private static final long SPAN_MILLIS_MAX = 60_000;
 
@@ -33,37 +31,39 @@ public record KnownTimes(RevisionTimesResponse seen) {
         if (known == 0) {
             return Optional.empty();
         }
-        long revision = spans.get(known - 1).getRevision();
+        long reached = spans.get(known - 1).getRevision();
         if (known == spans.size()) {
-            return millis - seen.getCompleteMillis() <= CONFIRMED_MILLIS
-                    ? Optional.of(new Found(revision, ""))
+            return millis <= seen.getCompleteMillis() || reached >= revision
+                    ? Optional.of(new Found(reached, ""))
                     : Optional.empty();
         }
         Span next = spans.get(known);
         if (next.getFromMillis() > millis) {
-            return Optional.of(new Found(revision, ""));
+            return Optional.of(new Found(reached, ""));
         }
         return isTelling(next)
                 ? Optional.of(new Found(
-                        revision,
-                        "Revisions " + (revision + 1) + " to " + next.getRevision() + " were written between "
+                        reached,
+                        "Revisions " + (reached + 1) + " to " + next.getRevision() + " were written between "
                                 + TypedTime.text(Instant.ofEpochMilli(next.getFromMillis())) + " and "
                                 + TypedTime.text(Instant.ofEpochMilli(next.getToMillis()))
                                 + ", and count as later. To keep some of them, use --to-revision."))
                 : Optional.empty();
     }
 
-    /** The time by which the revision was written; null if the member does not know. */
+    /** Null if the member knows nothing of that. */
     @Nullable
-    Instant timeOf(long revision) {
+    WriteTime timeOf(long written) {
         int found = Collections.binarySearch(
                 seen.getSpansList(),
-                Span.newBuilder().setRevision(revision).build(),
+                Span.newBuilder().setRevision(written).build(),
                 Comparator.comparingLong(Span::getRevision));
         int index = found >= 0 ? found : -found - 1;
-        return index < seen.getSpansCount() && isTelling(seen.getSpans(index))
-                ? Instant.ofEpochMilli(seen.getSpans(index).getToMillis())
-                : null;
+        if (index == seen.getSpansCount() || !isTelling(seen.getSpans(index))) {
+            return null;
+        }
+        Span span = seen.getSpans(index);
+        return new WriteTime(Instant.ofEpochMilli(span.getFromMillis()), Instant.ofEpochMilli(span.getToMillis()));
     }
 
     private static boolean isTelling(Span span) {

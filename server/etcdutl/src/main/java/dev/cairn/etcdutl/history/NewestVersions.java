@@ -14,10 +14,12 @@ import java.util.Queue;
 import java.util.TreeMap;
 
 /**
- * Finds the keys that exist after a sequence of versions, in the order of the keys. It sorts in runs on disk, so its
+ * Finds the newest version of each key in a sequence, in the order of the keys. It sorts in runs on disk, so its
  * memory does not depend on their number. A version of 0 stands for a deletion.
  */
 final class NewestVersions implements AutoCloseable {
+    static final long RUN_BYTES = 16 << 20;
+
     private static final long ROW_OVERHEAD_BYTES = 200;
 
     private record Head(KeyValue row, int run, Spool.Reader rest) {}
@@ -51,7 +53,7 @@ final class NewestVersions implements AutoCloseable {
         unwrittenBytes = 0;
     }
 
-    void writeTo(Spool out) throws IOException {
+    void writeTo(Spool out, boolean withDeletions) throws IOException {
         endRun();
         Queue<Head> heads = new PriorityQueue<>(
                 Comparator.comparing((Head head) -> head.row().getKey(), KeyRange.KEY_ORDER)
@@ -61,7 +63,8 @@ final class NewestVersions implements AutoCloseable {
         }
         ByteString previous = ByteString.EMPTY;
         for (Head head = heads.poll(); head != null; head = heads.poll()) {
-            if (!head.row().getKey().equals(previous) && head.row().getVersion() > 0) {
+            if (!head.row().getKey().equals(previous)
+                    && (withDeletions || head.row().getVersion() > 0)) {
                 out.add(head.row());
             }
             previous = head.row().getKey();

@@ -47,7 +47,7 @@ public record Past(
     /** The state that an operator has asked for. */
     State at(Target target, KeyRange range) throws IOException {
         if (backups != null && backups.isForeign()) {
-            return fromBackups(backups.find(target), range, List.of());
+            return fromBackups(backups.find(this, range, target), range, List.of());
         }
         if (target instanceof Target.AtRevision(long wanted)) {
             return at(wanted, range, List.of(), null);
@@ -61,16 +61,21 @@ public record Past(
             throw new IOException("the cluster does not know its revision at " + TypedTime.text(time)
                     + ": etcd keeps no times, and Cairn only since its start; use --to-revision, or " + NEEDS_BACKUPS);
         }
-        PointInTime point = backups.find(target);
+        PointInTime point = backups.find(this, range, target);
         List<String> doubts = point.notes().stream()
                 .filter(note -> note.startsWith("Revision "))
                 .toList();
         return at(point.revision(), range, doubts, point);
     }
 
-    /** A state of this cluster. */
-    State at(long wanted, KeyRange range) throws IOException {
-        return at(wanted, range, List.of(), null);
+    /** This past without a branch that the operator has named, whose revisions need not be those of the cluster. */
+    Past own() {
+        return isForeign() ? new Past(client, revision, times, null, scratch) : this;
+    }
+
+    /** Whether the operator has named a branch of the backups. */
+    public boolean isForeign() {
+        return backups != null && backups.isForeign();
     }
 
     private State at(long wanted, KeyRange range, List<String> doubts, @Nullable PointInTime point) throws IOException {
@@ -93,7 +98,8 @@ public record Past(
         if (backups == null) {
             throw new IOException("revision " + wanted + " is compacted; " + NEEDS_BACKUPS);
         }
-        return fromBackups(point == null ? backups.find(new Target.AtRevision(wanted)) : point, range, doubts);
+        return fromBackups(
+                point == null ? backups.find(this, range, new Target.AtRevision(wanted)) : point, range, doubts);
     }
 
     private State fromBackups(PointInTime point, KeyRange range, List<String> doubts) throws IOException {
@@ -130,6 +136,7 @@ public record Past(
         return KeyValue.newBuilder()
                 .setKey(ByteString.copyFrom(Keys.bytes(read.key())))
                 .setValue(ByteString.copyFrom(read.bytes()))
+                .setCreateRevision(read.createRevision())
                 .setModRevision(read.modRevision())
                 .setVersion(read.version())
                 .setLease(read.lease())

@@ -24,7 +24,11 @@ public final class UndoPlan implements AutoCloseable {
         CHANGED,
         CREATED,
         /** It was deleted or changed, and its old lease has ended. Without that lease it would stay for ever. */
-        LEASE_ENDED
+        LEASE_ENDED,
+        /** After the later state, an earlier run or somebody else has given it the wanted one. */
+        ALREADY,
+        /** It was written after the later state, and is left alone. */
+        CONFLICT
     }
 
     private static final int EXAMPLES = 3;
@@ -32,6 +36,7 @@ public final class UndoPlan implements AutoCloseable {
 
     private final EtcdClient client;
     private final boolean deletesNew;
+    private final LaterWrites laterWrites;
     private final Spool steps;
     private final Map<Change, Tally> changes = new EnumMap<>(Change.class);
     private final Map<Long, Boolean> leasesLive = new HashMap<>();
@@ -39,7 +44,9 @@ public final class UndoPlan implements AutoCloseable {
     private final String source;
     private final List<String> doubts;
 
-    private UndoPlan(Past past, Past.State then, Past.State now, boolean deletesNew) throws IOException {
+    private UndoPlan(Past past, Past.State then, Past.State now, LaterWrites laterWrites, boolean deletesNew)
+            throws IOException {
+        this.laterWrites = laterWrites;
         this.deletesNew = deletesNew;
         client = past.client();
         revision = then.revision();
@@ -50,16 +57,17 @@ public final class UndoPlan implements AutoCloseable {
     }
 
     /** @param plannedAt the revision whose keys are taken back. Later writes are left alone. */
-    public static UndoPlan of(Past past, ByteString prefix, Target target, long plannedAt, boolean deletesNew)
+    public static UndoPlan of(
+            Past past, HistoryWatch watch, ByteString prefix, Target target, long plannedAt, boolean deletesNew)
             throws IOException {
         KeyRange range = KeyRange.ofPrefix(prefix);
-        try (Past.State now = past.at(plannedAt, range);
+        try (Past.State now = past.own().at(new Target.AtRevision(plannedAt), range);
+                LaterWrites later = new LaterWrites(past.own(), watch, range, plannedAt);
                 Past.State then = past.at(target, range)) {
-            ClusterBackups backups = past.backups();
-            if (then.revision() > plannedAt && (backups == null || !backups.isForeign())) {
+            if (then.revision() > plannedAt && !past.isForeign()) {
                 throw new IOException("revision " + then.revision() + " is later than --planned-at");
             }
-            return new UndoPlan(past, then, now, deletesNew);
+            return new UndoPlan(past, then, now, later, deletesNew);
         }
     }
 
@@ -77,12 +85,13 @@ public final class UndoPlan implements AutoCloseable {
                 then = earlier.next();
                 now = later.next();
             } else if (now != null) {
-                tally(Change.CREATED).add(now.getKey());
                 if (deletesNew) {
-                    steps.add(KeyValue.newBuilder()
-                            .setKey(now.getKey())
-                            .setModRevision(now.getModRevision())
-                            .build());
+                    bringBack(
+                            Change.CREATED,
+                            KeyValue.newBuilder().setKey(now.getKey()).build(),
+                            now.getModRevision());
+                } else {
+                    tally(Change.CREATED).add(now.getKey());
                 }
                 now = later.next();
             }
@@ -97,7 +106,10 @@ public final class UndoPlan implements AutoCloseable {
     }
 
     private void bringBack(Change change, KeyValue then, long guard) throws IOException {
-        if (then.getLease() != 0 && !lives(then.getLease())) {
+        KeyValue later = laterWrites.of(then.getKey());
+        if (later != null) {
+            tally(isAsWanted(then, later) ? Change.ALREADY : Change.CONFLICT).add(then.getKey());
+        } else if (then.getLease() != 0 && !lives(then.getLease())) {
             tally(Change.LEASE_ENDED).add(then.getKey());
         } else {
             tally(change).add(then.getKey());

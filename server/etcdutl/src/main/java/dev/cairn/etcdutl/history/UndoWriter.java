@@ -8,7 +8,6 @@ import dev.cairn.client.Op;
 import dev.cairn.client.Query;
 import dev.cairn.client.Txn;
 import dev.cairn.client.TxnResult;
-import dev.cairn.mvcc.KeyText;
 import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.storage.snapshot.WorkProgress;
 import java.io.IOException;
@@ -37,6 +36,8 @@ public final class UndoWriter {
         /** The key was written after the plan, and is left alone. */
         CONFLICT,
         LEASE_ENDED,
+        /** The value is too large, or the user may not write all keys of its lease. The other steps go on. */
+        REFUSED,
         /** The cluster has stopped responding while it had the transaction. */
         UNKNOWN
     }
@@ -119,7 +120,14 @@ public final class UndoWriter {
             } catch (EtcdException e) {
                 switch (e.reason()) {
                     case TOO_LARGE -> {
-                        shrink(batch, e);
+                        shrink(batch);
+                        return;
+                    }
+                    case DENIED -> {
+                        if (doubts > 0 || batch.stream().allMatch(step -> step.getLease() == 0)) {
+                            throw giveUp(batch, doubts > 0, e);
+                        }
+                        shrink(batch);
                         return;
                     }
                     case LEASE_LOST -> dropEndedLeases(batch, e);
@@ -131,7 +139,7 @@ public final class UndoWriter {
                             throw giveUp(batch, e.reason() == EtcdException.Reason.OUTCOME_UNKNOWN, e);
                         }
                     }
-                    case UNAVAILABLE, COMPACTED, DENIED, REFUSED, CLOSED -> throw giveUp(batch, doubts > 0, e);
+                    case UNAVAILABLE, COMPACTED, REFUSED, CLOSED -> throw giveUp(batch, doubts > 0, e);
                 }
             }
             settle(batch, doubts > 0);
@@ -157,10 +165,11 @@ public final class UndoWriter {
         return Keys.of(step.getKey().toByteArray());
     }
 
-    private void shrink(List<KeyValue> batch, EtcdException refusal) {
+    private void shrink(List<KeyValue> batch) {
         if (batch.size() == 1) {
-            throw new EtcdException(
-                    refusal.reason(), KeyText.of(batch.getFirst().getKey()) + ": " + refusal.getMessage());
+            tally(Outcome.REFUSED).add(batch.getFirst().getKey());
+            stepsMax = BATCH_STEPS;
+            return;
         }
         stepsMax = bytesMax > BATCH_BYTES ? BATCH_STEPS : batch.size() / 2;
         bytesMax = BATCH_BYTES;

@@ -234,7 +234,8 @@ public final class MembershipSteps {
         List<String> failures = new ArrayList<>();
         for (String endpoint : endpoints.all()) {
             try {
-                return ofMember(endpoints.call(endpoint, members -> members.memberList(MemberListRequest.getDefaultInstance())));
+                return ofMember(endpoints.call(
+                        endpoint, members -> members.memberList(MemberListRequest.getDefaultInstance())));
             } catch (StatusRuntimeException e) {
                 failures.add(endpoint + ": " + endpoints.reason(e.getStatus()));
             }

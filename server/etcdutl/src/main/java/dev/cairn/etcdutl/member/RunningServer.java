@@ -51,12 +51,14 @@ public record RunningServer(ServerConfig config) {
         }
         Map<String, String> variables = entries(process.resolve("environ")).stream()
                 .filter(NEEDED.asMatchPredicate())
-.map(entry -> entry.split("=", 2))
+                .map(entry -> entry.split("=", 2))
                 .filter(pair -> pair.length == 2)
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1], (first, _) -> first));
         return switch (CommandLine.read(flags, variables)) {
             case Outcome.Start start -> new RunningServer(start.config());
-            case Outcome.Exit exit -> throw new IOException("cannot read the settings of process " + pid + ", whose working directory is " + process.resolve("cwd") + ": " + exit.reason());
+            case Outcome.Exit exit ->
+                throw new IOException("cannot read the settings of process " + pid + ", whose working directory is "
+                        + process.resolve("cwd") + ": " + exit.reason());
         };
     }
 
@@ -98,7 +100,8 @@ public record RunningServer(ServerConfig config) {
                         .build());
             }
             try {
-                CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new)).get();
+                CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
+                        .get();
             } catch (ExecutionException e) {
                 throw new IOException(GoErrors.text(e), e);
             }

@@ -38,11 +38,13 @@ public record StopVerdict(int exit, String text) {
         List<Member> missing =
                 silent.stream().filter(voter -> !voter.equals(member)).toList();
         int left = voters.size() - 1 - missing.size();
-        String count = left + (left == 1 ? " other voter serves" : " other voters serve") + ", and the quorum is " + quorum + ".";
+        String count = left + (left == 1 ? " other voter serves" : " other voters serve") + ", and the quorum is "
+                + quorum + ".";
         return left >= quorum
                 ? new StopVerdict(SAFE, "It is safe to stop " + name + ": " + count)
                 : new StopVerdict(
                         UNSAFE,
-                        "Do not stop " + name + ": " + count + " No read has succeeded at " + MemberSelector.describe(missing) + ".");
+                        "Do not stop " + name + ": " + count + " No read has succeeded at "
+                                + MemberSelector.describe(missing) + ".");
     }
 }

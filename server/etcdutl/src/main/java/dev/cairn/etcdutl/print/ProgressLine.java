@@ -55,11 +55,11 @@ public final class ProgressLine implements WorkProgress, DatabaseExport.Progress
     }
 
     @Override
- public void close() {
- endLine();
- }
+    public void close() {
+        endLine();
+    }
 
- /** Ends the line. The next update starts a new one. */
+    /** Ends the line. The next update starts a new one. */
     public void endLine() {
         if (shown) {
             shown = false;

@@ -28,7 +28,12 @@ class BurstsTest implements Bursts.Printer {
 
     private void commit(@Nullable Instant time, int puts, int deletions, String keys) {
         bursts.commit(new ChangeSink.Commit(
-                ++revision, time, puts, deletions, ByteString.copyFromUtf8(keys), KeyValue.getDefaultInstance()));
+                ++revision,
+                time == null ? null : new WriteTime(time, time),
+                puts,
+                deletions,
+                ByteString.copyFromUtf8(keys),
+                KeyValue.getDefaultInstance()));
     }
 
     @Test
@@ -42,6 +47,15 @@ class BurstsTest implements Bursts.Printer {
         }
         bursts.end();
         assertThat(lines).containsExactly("+601 -0 /leases/node", "+0 -20 /secrets/shop/", "+299 -0 /leases/node");
+    }
+
+    @Test
+    void shouldEndABurstAtTheDeletionOfItsFolder() {
+        commit(Instant.EPOCH, 1, 0, "/app/config/a");
+        commit(Instant.EPOCH, 0, 2, "/app/");
+        commit(Instant.EPOCH, 1, 0, "/app/config/a");
+        bursts.end();
+        assertThat(lines).containsExactly("+1 -0 /app/config/a", "+0 -2 /app/", "+1 -0 /app/config/a");
     }
 
     @Test

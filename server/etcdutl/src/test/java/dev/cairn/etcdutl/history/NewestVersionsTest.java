@@ -30,7 +30,7 @@ class NewestVersionsTest {
                     versions.add(row);
                     model.compute(row.getKey(), (_, _) -> row.getVersion() == 0 ? null : row);
                 }
-                versions.writeTo(sorted);
+                versions.writeTo(sorted, /* withDeletions= */ false);
                 Spool.Reader rows = sorted.read();
                 for (KeyValue expected : model.values()) {
                     assertThat(rows.next()).isEqualTo(expected);

@@ -19,7 +19,7 @@ public final class RevisionTimes {
     private static final int SPANS = 4096;
 
     /** Confirmations come ten times a second. */
-    private static final long CONFIRMED_MILLIS = 1500;
+    static final long CONFIRMED_MILLIS = 1500;
 
     private record Span(long revision, long fromMillis, long toMillis) {}
 
@@ -30,6 +30,7 @@ public final class RevisionTimes {
     private final List<Span> spans = new ArrayList<>();
 
     private volatile long confirmedMillis;
+    private volatile boolean isInDoubt = true;
 
     public RevisionTimes(long revision, LongSupplier compacted, LongSupplier wallMillis) {
         this.compacted = compacted;
@@ -40,6 +41,13 @@ public final class RevisionTimes {
     /** The member has applied all that was committed at this time. */
     public void confirm(long millis) {
         confirmedMillis = millis;
+        isInDoubt = false;
+    }
+
+    /** The member may have missed writes since this time. The same thread as for {@link #confirm}. */
+    public void doubt(long millis) {
+        isInDoubt = true;
+        confirmedMillis = Math.min(confirmedMillis, millis);
     }
 
     /** The store has this revision. Apply loop, after each entry. */
@@ -52,7 +60,7 @@ public final class RevisionTimes {
             // A clock that is set back must not reorder the spans.
             long now = Math.max(last.toMillis(), wallMillis.getAsLong());
             long confirmed = confirmedMillis;
-            long from = now - confirmed <= CONFIRMED_MILLIS ? now : confirmed;
+            long from = !isInDoubt && now - confirmed <= CONFIRMED_MILLIS ? now : confirmed;
             if (from == last.fromMillis()) {
                 spans.removeLast();
             } else if (spans.size() == SPANS) {
