@@ -1,15 +1,15 @@
 {{- /*
 The job that declares the intended members once the cluster serves. No hook can do that after an installation on old
 volumes, or after an upgrade of a stopped cluster: Helm runs later hooks only when all pods are ready, and the new pods
-need the list for that. So this job is an ordinary object. Jobs are immutable, so its name changes with the pods
-and with each release. A failed job would mark the release as degraded for good, so this one waits for up to a year.
+need the list for that. So this job is an ordinary object. Jobs are immutable, so its name changes with the pods.
+A failed job would mark the release as degraded for good, so this one waits for up to a year.
 */}}
 {{- if not .Values.diagnosticMode.enabled }}
 {{- $secrets := pick (include "etcd.secrets" . | fromYaml) "root" "client" "peer" }}
 {{- $restarts := dig "restartStuckPods" true .Values.hooks }}
 {{- $pod := include "etcd.trimPod" (dict "root" . "secrets" $secrets "flags" (list "--wait=8760h") "restarts" $restarts) }}
 {{- $members := include (print .Template.BasePath "/statefulset.yaml") . }}
-{{- $suffix := print "-trim-" (print $pod $members .Release.Revision | sha256sum | trunc 5) }}
+{{- $suffix := print "-trim-" (print $pod $members | sha256sum | trunc 5) }}
 ---
 apiVersion: batch/v1
 kind: Job

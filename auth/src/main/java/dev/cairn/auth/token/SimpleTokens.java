@@ -84,7 +84,6 @@ public final class SimpleTokens implements UserTokens {
     /** The user of a token; null when the token is unknown or expired. Counts as a use of the token. */
     public @Nullable String usernameOf(String token, long nowNanos) {
         Token held = tokens.get(token);
-
         if (held == null || isTooOld(held, nowNanos)) {
             return null;
         }

@@ -35,12 +35,11 @@ class SimpleTokensTest {
     }
 
     @Test
-    void shouldIssueTheFormOfEtcdAndAcceptThatOfTheRelease() {
+    void shouldIssueTheFormOfEtcd() {
         String token = tokens.assign("sDoznUZoYpLqFxEI", 100, "alice", at(0));
 
         assertThat(token).isEqualTo("sDoznUZoYpLqFxEI.99");
-        assertThat(tokens.usernameOf("sDoznUZoYpLqFxEI.100", at(1))).isEqualTo("alice");
-        assertThat(tokens.usernameOf("sDoznUZoYpLqFxEI.101", at(1))).isNull();
+        assertThat(tokens.usernameOf("sDoznUZoYpLqFxEI.100", at(1))).isNull();
         assertThat(tokens.usernameOf("sDoznUZoYpLqFxEI.98", at(1))).isNull();
         assertThat(tokens.usernameOf("aDoznUZoYpLqFxEI.99", at(1))).isNull();
     }

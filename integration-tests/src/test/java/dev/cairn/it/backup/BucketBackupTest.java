@@ -138,6 +138,36 @@ class BucketBackupTest {
     }
 
     @Test
+    void shouldFindAndUndoADeletionFromAnEncryptedBucket() throws IOException {
+        String key = "--backup-key-file=" + Files.writeString(directory.resolve("key"), "ab".repeat(32));
+        try (ServerProcess server = uploading("undo", key)) {
+            server.start();
+            awaitUpload(server, 1);
+            long before = put(server, "key", "wanted");
+            ctl(server, "", "del", "key");
+            long last = put(server, "other", "later");
+            ctl(server, "", "compact", Long.toString(last));
+            awaitUpload(server, last);
+
+            assertThat(onThePast(server, "log", "key", "--since=2", key)).containsPattern(" 3 +0 +1  key");
+            assertThat(onThePast(server, "undo", "key", "--to-revision=" + before, "--yes", key))
+                    .contains("as in the backups");
+            assertThat(ctl(server, "", "get", "key", "--print-value-only")).isEqualTo("wanted\n");
+        }
+    }
+
+    private String onThePast(ServerProcess server, String... arguments) throws IOException {
+        List<String> command =
+                s3.namespace.command(Programs.ours().resolveSibling("etcdutl").toString());
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("--endpoints=" + server.target(), "--backups=" + SeaweedFs.url("undo")));
+        return Command.start(command, variables(), directory)
+                .input("")
+                .await(LIMIT)
+                .success();
+    }
+
+    @Test
     void shouldRestoreEncryptedBackupsAndRefuseAWrongKeyOrAChangedByte() throws IOException {
         String key = "--backup-key-file=" + Files.writeString(directory.resolve("key"), "ab".repeat(32) + "\n");
         String wrong = "--backup-key-file=" + Files.writeString(directory.resolve("wrong"), "cd".repeat(32));
