@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -255,7 +256,15 @@ class DisastersTest {
                         () -> !cluster.client(member).status().getIsLearner());
     }
 
+    /** A write from before the first full backup cannot be restored, so the test then takes a later one. */
     private long awaitBackedUp() {
+        long first = writer.awaitWrite();
+        ProcessCluster.poll("a full backup")
+                .ignoreExceptions()
+                .until(() -> new Backups(backups)
+                                .find(new Target.Latest(Instant.MIN))
+                                .revision()
+                        >= first);
         long revision = writer.awaitWrite();
         ProcessCluster.poll("the backup of revision " + revision)
                 .ignoreExceptions()

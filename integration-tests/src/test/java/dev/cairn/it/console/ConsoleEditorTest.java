@@ -86,10 +86,10 @@ class ConsoleEditorTest extends ProxiedConsole {
     @Test
     void shouldEditALargeBinaryValueInLines() {
         site.put("/binary", "%FF".repeat(1_000_000));
-        open("#keys?key=/binary").click("Edit").sees("ff ff ff");
+        open("#keys?key=/binary").click("Edit").clickAt("//div[contains(@class, 'ace_scroller')]");
         assertThat(browser.evaluate("ace.edit(document.querySelector('.editor')).session.getLine(0).length")
                         .getAsInt())
-                .isLessThan(100);
+                .isBetween(48, 100);
     }
 
     @Test

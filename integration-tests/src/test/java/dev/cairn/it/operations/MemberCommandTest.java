@@ -7,6 +7,7 @@ import dev.cairn.it.backup.Etcdutl;
 import dev.cairn.it.kit.ProcessCluster;
 import dev.cairn.it.parallel.MostlyWaits;
 import dev.cairn.it.process.Command;
+import dev.cairn.it.process.OwnProcesses;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
 import java.io.IOException;
@@ -28,6 +29,7 @@ class MemberCommandTest {
 
     @Test
     @MostlyWaits
+    @OwnProcesses("ok-to-stop reads the command line of the process.")
     void shouldReplaceAMemberOfEtcdWithoutRiskingTheQuorum() {
         try (ProcessCluster cluster =
                 ProcessCluster.bootstrap(directory, List.of("--bcrypt-cost=4"), real(), real(), real())) {

@@ -18,7 +18,7 @@ class RunbookLinksTest {
     void shouldHaveAConstantForEachSection() throws IOException {
         assertThat(Arrays.stream(Runbook.values()).map(Runbook::anchor))
                 .containsExactlyInAnyOrderElementsOf(
-                        RunbookPage.read().sections().keySet());
+                        RunbookPage.read("docs/operate/runbooks.md").sections().keySet());
     }
 
     @Test
