@@ -22,6 +22,8 @@ import java.util.stream.Collectors;
  * the restarts explain. Confined to one thread.
  */
 final class GuideProcedures {
+    private static final int FIRST_ADDRESS = 20;
+
     /** It reads its certificates and the list of members for each write, as an application that is kept up to date. */
     private static final String WRITER = """
             cat >write <<'END'
@@ -47,7 +49,7 @@ final class GuideProcedures {
     private final List<Node> members = new ArrayList<>();
 
     /** The last number that an address has got. */
-    private int lastAddress = 20;
+    private int lastAddress = FIRST_ADDRESS;
 
     /** The name is "m" and the number. */
     private record Node(Host host, int number, int address) {
@@ -110,13 +112,11 @@ final class GuideProcedures {
         List<String> steps = blocks(guide, "add-a-member");
         admin.shell(added.in(steps.get(0), 4));
         first().shell(added.in(steps.get(1), 4));
-        String present = members.stream()
-                .map(member -> member.in("m1=https://10.0.0.1:2380", 1))
-                .collect(Collectors.joining(","));
+
         added.host()
                 .shell(configuration
                         .replaceFirst("NAME=m1 .*", added.in("NAME=m1 ADDRESS=10.0.0.1", 1))
-                        .replaceFirst("MEMBERS=.*", "MEMBERS=" + present));
+                        .replaceFirst("MEMBERS=.*", "MEMBERS=" + initialCluster()));
         added.host().shell(steps.get(2));
         members.add(added);
         tellEndpoints();
@@ -199,9 +199,18 @@ final class GuideProcedures {
         List<String> steps = blocks(runbooks, RunbookPage.TO_A_POINT);
         onEach(guide.commands("restore-a-point-in-time"));
         first().shell("TIME=latest\n" + steps.get(0) + steps.get(1));
-        steps.subList(2, 5).forEach(this::onEach);
+        onEach(steps.get(2));
+        // The page asks for this flag after a change of the members.
+        onEach(steps.get(3).strip() + (lastAddress == FIRST_ADDRESS ? "" : " --initial-cluster=" + initialCluster()));
+        onEach(steps.get(4));
         first().shell(steps.get(5) + "rm $POINT");
         admin.shell("systemctl kill --signal=CONT 'run-*.service'");
+    }
+
+    private String initialCluster() {
+        return members.stream()
+                .map(member -> member.in("m1=https://10.0.0.1:2380", 1))
+                .collect(Collectors.joining(","));
     }
 
     /** Returns when all members and the backups have the last acknowledged write. */

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * must still describe this member.
  */
 public final class ForceRearming implements Runnable {
-    public static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Two checks take less time than the start of a new peer, after which the next failure may come. */
+    public static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private static final Logger LOG = LoggerFactory.getLogger(ForceRearming.class);
 
