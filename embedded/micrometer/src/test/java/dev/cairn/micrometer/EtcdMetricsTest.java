@@ -52,7 +52,8 @@ class EtcdMetricsTest {
                 var metrics = new EtcdMetrics(etcd, "cluster", "a")) {
             metrics.bindTo(registry);
             put(etcd);
-            etcd.member(0).kill();
+            // After a kill, the put may be applied again from the log, which counts as in etcd.
+            etcd.member(0).stop();
             assertThat(registry.get("etcd.server.has.leader").gauge().value()).isNaN();
             etcd.member(0).restart();
             put(etcd);
