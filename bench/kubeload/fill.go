@@ -24,7 +24,7 @@ func fill(ctx context.Context, c *cluster, o options) error {
 				var puts []clientv3.Op
 				for number := from; number < min(from+batch, count); number++ {
 					key, size := c.objects.key(number)
-					puts = append(puts, clientv3.OpPut(key, value(r, size)))
+					puts = append(puts, clientv3.OpPut(key, o.objects.value(r, size)))
 				}
 				if err := putAll(ctx, c.clients[filler%len(c.clients)], puts); err != nil {
 					fail(fmt.Errorf("fill: %w", err))

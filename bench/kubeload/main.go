@@ -1,5 +1,5 @@
 // Kubeload asks of a cluster what the API servers of a large Kubernetes cluster ask: guarded updates of node leases and
-// pods, events under a lease, one watch with previous values for each kind and API server, lists by pages, and
+// pods, events under a lease, one watch for each kind and API server, lists by pages, and
 // compactions. Updates are due at a fixed rate, and are timed from when they were due.
 //
 // It prints the line "running" when a load begins, and its figures as JSON in the last line. A failed request or a
@@ -28,6 +28,13 @@ func main() {
 
 func run(o options) error {
 	ctx := context.Background()
+	if o.connections > 0 {
+		result, err := storm(ctx, o)
+		if err != nil {
+			return err
+		}
+		return json.NewEncoder(os.Stdout).Encode(result)
+	}
 	c, err := connect(o)
 	if err != nil {
 		return err

@@ -22,7 +22,10 @@ const (
 )
 
 // objects numbers the objects that are updated: first the leases of the nodes, then the pods.
-type objects struct{ nodes, pods int }
+type objects struct {
+	nodes, pods int
+	encrypted   bool
+}
 
 func (o objects) count() int { return o.nodes + o.pods }
 
@@ -36,10 +39,13 @@ func (o objects) key(number int) (string, int) {
 
 func eventKey(r *rand.Rand) string { return fmt.Sprintf("/registry/events/ns/%x", r.Uint64()) }
 
-// value begins with the current time, and compresses about as a pod does.
-func value(r *rand.Rand, size int) string {
+// value begins with the current time, and compresses about as a pod does, unless it is encrypted.
+func (o objects) value(r *rand.Rand, size int) string {
 	var b strings.Builder
 	b.Write(binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixNano())))
+	for o.encrypted && b.Len() < size {
+		b.Write(binary.BigEndian.AppendUint64(nil, r.Uint64()))
+	}
 	for b.Len() < size {
 		fmt.Fprintf(&b, managedFields, r.Intn(40), r.Uint64())
 	}

@@ -35,6 +35,9 @@ type options struct {
 	gets      int
 	streams   bool
 	restarts  bool
+	prevKV    bool
+
+	connections int
 
 	searchSteps int
 	warmUp      time.Duration
@@ -65,6 +68,9 @@ func parseOptions(arguments []string) (options, error) {
 	f.IntVar(&o.gets, "gets", 0, "linearizable gets a second; with --progress, each then waits for its API server's watch")
 	f.BoolVar(&o.streams, "streams", false, "list by RangeStream instead of pages")
 	f.BoolVar(&o.restarts, "restarts", false, "expect restarts: use all members, and repeat what a restart interrupts")
+	f.BoolVar(&o.prevKV, "prev-kv", true, "watch with previous values")
+	f.BoolVar(&o.objects.encrypted, "encrypted", false, "write values that do not compress")
+	f.IntVar(&o.connections, "connections", 0, "connect this many clients at once, read a key with each, and exit")
 	f.IntVar(&o.searchSteps, "search-steps", 0, "search the highest rate with p99 below 100 ms in this many steps")
 	f.DurationVar(&o.warmUp, "warm-up", 20*time.Second, "duration of the load at full speed before a search")
 	if err := f.Parse(arguments); err != nil {
@@ -80,8 +86,8 @@ func parseOptions(arguments []string) (options, error) {
 		return o, fmt.Errorf("--mix must be like 7:2:1, not %q", *weights)
 	case min(o.servers, o.objects.nodes, o.objects.pods, o.fillBatch) < 1 || min(o.duration, o.warmUp) <= 0:
 		return o, errors.New("--servers, --nodes, --pods, --fill-batch, --duration and --warm-up must be positive")
-	case min(o.rate, o.gets, o.listers, o.searchSteps) < 0 || o.listPause < 0:
-		return o, errors.New("--rate, --gets, --listers, --search-steps and --list-pause must not be negative")
+	case min(o.rate, o.gets, o.listers, o.searchSteps, o.connections) < 0 || o.listPause < 0:
+		return o, errors.New("--rate, --gets, --listers, --search-steps, --connections and --list-pause must not be negative")
 	}
 	return o, nil
 }

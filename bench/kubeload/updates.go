@@ -46,7 +46,7 @@ func (l *load) sendUpdates(ctx context.Context, caller int) {
 
 func (l *load) createEvent(ctx context.Context, server *apiServer, r *rand.Rand) error {
 	key := eventKey(r)
-	put := clientv3.OpPut(key, value(r, eventBytes), clientv3.WithLease(l.eventLease))
+	put := clientv3.OpPut(key, l.objects.value(r, eventBytes), clientv3.WithLease(l.eventLease))
 	return l.call(ctx, updateTimeout, func(ctx context.Context) error {
 		_, err := server.client.Txn(ctx).If(unchanged(key, 0)).Then(put).Commit()
 		return err
@@ -57,7 +57,7 @@ func (l *load) createEvent(ctx context.Context, server *apiServer, r *rand.Rand)
 func (l *load) update(ctx context.Context, server *apiServer, r *rand.Rand, number int) error {
 	key, size := l.objects.key(number)
 	known := &l.cluster.revisions[number]
-	guard, put := unchanged(key, known.Load()), clientv3.OpPut(key, value(r, size))
+	guard, put := unchanged(key, known.Load()), clientv3.OpPut(key, l.objects.value(r, size))
 	return l.call(ctx, updateTimeout, func(ctx context.Context) error {
 		answer, err := server.client.Txn(ctx).If(guard).Then(put).Else(clientv3.OpGet(key)).Commit()
 		if err != nil {

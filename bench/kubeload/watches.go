@@ -11,8 +11,11 @@ import (
 // startWatch watches one kind of objects for an API server until ctx ends.
 func (l *load) startWatch(ctx context.Context, server *apiServer, prefix string, from int64) {
 	open := func() clientv3.WatchChan {
-		return server.client.Watch(clientv3.WithRequireLeader(ctx), prefix,
-			clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithRev(from), clientv3.WithProgressNotify())
+		options := []clientv3.OpOption{clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithProgressNotify()}
+		if l.prevKV {
+			options = append(options, clientv3.WithPrevKV())
+		}
+		return server.client.Watch(clientv3.WithRequireLeader(ctx), prefix, options...)
 	}
 	watch := open()
 	go func() {

@@ -56,6 +56,11 @@ public final class Bench implements Callable<Integer> {
             description = "Directory with etcd, its benchmark tool and its certificates.")
     private Path oracle = Path.of("");
 
+    @Option(
+            names = "--reference",
+            description = "Start script of another build of Cairn, which takes the place of etcd.")
+    private Optional<Path> reference = Optional.empty();
+
     @Option(names = "--programs", description = "Directory into which the Go modules of bench are built.")
     private Path ownPrograms = Path.of("");
 
@@ -108,7 +113,7 @@ public final class Bench implements Callable<Integer> {
     @Option(
             names = "--group",
             description = "Runs only the workloads of this group; may be repeated. One of: hot, watch, leases,"
-                    + " cluster, disk, kubernetes, restart")
+                    + " cluster, disk, kubernetes, restart, recovery")
     private List<String> groups = List.of();
 
     @Option(
@@ -176,6 +181,10 @@ public final class Bench implements Callable<Integer> {
         return new Programs(oracle, ownPrograms);
     }
 
+    private Path other() {
+        return reference.orElse(programs().etcd());
+    }
+
     private boolean timesOperations() {
         return operations.isPresent() || (names.isEmpty() && groups.isEmpty() && !withoutEtcd);
     }
@@ -185,12 +194,12 @@ public final class Bench implements Callable<Integer> {
         List<String> command = new ArrayList<>(
                 List.of(programs().operations().toString(), "-rounds=" + pairs, "-groups=" + operations.orElse(".")));
         seed.ifPresent(number -> command.add("-seed=" + number));
-        command.addAll(List.of(programs().etcd().toString(), ours.toString()));
+        command.addAll(List.of(other().toString(), ours.toString()));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
         builder.environment().put("TMPDIR", scratch.toString());
         Process process = builder.start();
         String table = LocalDate.now(ZoneOffset.UTC) + ", "
-                + Machine.describe(ours, programs().etcd()) + ".\n"
+                + Machine.describe(ours, other()) + ".\n"
                 + new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         System.out.println(table);
         if (directory.isPresent()) {
@@ -279,7 +288,7 @@ public final class Bench implements Callable<Integer> {
     private Results.Measurement measure(Workload workload, Plan plan, Path scratch, Progress overall)
             throws IOException {
         try (Run oursRun = newRun(ours, plan, scratch);
-                Run etcdRun = newRun(programs().etcd(), plan, scratch)) {
+                Run etcdRun = newRun(other(), plan, scratch)) {
             return measure(workload, plan, oursRun, etcdRun, overall);
         }
     }
@@ -301,17 +310,21 @@ public final class Bench implements Callable<Integer> {
     private Results.Measurement measure(Workload workload, Plan plan, Run oursRun, Run etcdRun, Progress overall)
             throws IOException {
         Results.Measurement measurement = new Results.Measurement();
-        for (int pair = 0; pair < pairs; pair++) {
+        int all = pairs * workload.windows();
+        for (int pair = 0; pair < all; pair++) {
+            oursRun.beginPair(pair, all);
+            etcdRun.beginPair(pair, all);
             // The order alternates, since the first server of a pair finds the disk and the machine in a different
             // state.
             boolean etcdFirst = pair % 2 == 0;
             Sample first = etcdFirst ? runEtcd(workload, etcdRun) : workload.run(oursRun);
             Sample second = etcdFirst ? workload.run(oursRun) : runEtcd(workload, etcdRun);
             measurement.add(etcdFirst ? second : first, etcdFirst ? first : second);
-            overall.finished(servers() * (workload.seconds(plan) + (pair == 0 ? workload.fillSeconds(plan) : 0)));
+            overall.finished(servers()
+                    * (workload.seconds(plan) / workload.windows() + (pair == 0 ? workload.fillSeconds(plan) : 0)));
             progress.printf(
                     "%s %s, pair %d of %d:%s%n",
-                    overall.text(System.nanoTime()), workload.name(), pair + 1, pairs, lastPair(workload, measurement));
+                    overall.text(System.nanoTime()), workload.name(), pair + 1, all, lastPair(workload, measurement));
         }
         return measurement;
     }
@@ -342,6 +355,7 @@ public final class Bench implements Callable<Integer> {
                 : workload.targets().stream().map(Target::figure).distinct().toList();
         return figures.stream()
                 .map(Figure::name)
+                .filter(pair.ours()::containsKey)
                 .map(name -> "\n    " + name + " " + Table.number(pair.ours(name)) + ", etcd's "
                         + Table.number(pair.etcd(name)))
                 .collect(Collectors.joining());
@@ -352,7 +366,7 @@ public final class Bench implements Callable<Integer> {
                 Locale.ROOT,
                 "%s, %s; %d %s. Loads other than Kubernetes': %s; %.3g s of clients, %.3g s at a steady rate%s.",
                 LocalDate.now(ZoneOffset.UTC),
-                Machine.describe(ours, programs().etcd()),
+                Machine.describe(ours, other()),
                 pairs,
                 withoutEtcd ? "runs without etcd" : "interleaved pairs",
                 plan.cold()

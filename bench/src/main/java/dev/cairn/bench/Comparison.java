@@ -14,8 +14,8 @@ import java.util.Optional;
  * @param etcd the median of etcd's values
  * @param ratio the median of the ratios per pair; the two runs of a pair follow each other, so the state of the machine
  *     affects both
- * @param from the smallest of these ratios
- * @param to the largest of these ratios
+ * @param from the lower end of the confidence interval of that median; see {@link #outliers}
+ * @param to its upper end
  */
 record Comparison(double ours, double etcd, double ratio, double from, double to) {
     /** Returns empty if no run of our server has the figure. */
@@ -41,15 +41,29 @@ record Comparison(double ours, double etcd, double ratio, double from, double to
                 Quantiles.median(ours),
                 Quantiles.median(etcd),
                 none ? Double.NaN : Quantiles.median(ratios),
-                none ? Double.NaN : ratios[0],
-                none ? Double.NaN : ratios[ratios.length - 1]));
+                none ? Double.NaN : ratios[outliers(ratios.length)],
+                none ? Double.NaN : ratios[ratios.length - 1 - outliers(ratios.length)]));
+    }
+
+    /**
+     * How many ratios can be left out at each end, so that the rest still includes the true median with a probability
+     * of 95 %, whatever their distribution. Up to eight pairs that is none, so the interval has their extremes.
+     */
+    static int outliers(int pairs) {
+        int left = 0;
+        double exactly = Math.pow(0.5, pairs);
+        for (double atMost = exactly; atMost <= 0.025; atMost += exactly) {
+            exactly = exactly * (pairs - left) / (left + 1);
+            left++;
+        }
+        return Math.max(0, left - 1);
     }
 
     boolean hasRatio() {
         return !Double.isNaN(ratio);
     }
 
-    /** Whether one pair favours our server and another favours etcd. The median is then no result. */
+    /** Whether one end of the interval favours our server and the other favours etcd. The median is then no result. */
     boolean pairsDisagree() {
         return from < 1 && to > 1;
     }

@@ -22,8 +22,9 @@ final class Table {
                     .append(String.join("; ", results.failed()))
                     .append(".\n\n");
         }
-        table.append("Values are medians. A ratio is the median of the ratios of the pairs, with their extremes.")
-                .append(" Pairs that disagree on which server is better give no result.\n\n")
+        table.append("Values are medians. A ratio is the median of the ratios of the pairs, with its 95 %")
+                .append(" confidence interval, or with the extremes of fewer than nine pairs.")
+                .append(" A range that includes 1 gives no result.\n\n")
                 .append("| workload | figure | Cairn | etcd | Cairn / etcd | target | |\n")
                 .append("|---|---|--:|--:|---|---|---|\n");
         for (Workload workload : workloads) {
@@ -66,11 +67,11 @@ final class Table {
             return "not measured";
         }
         String figure = target.figure().name();
-        long pairsMet = measurement.pairs().stream()
-                .filter(pair -> target.met(pair.ours(figure), pair.ratio(figure)))
-                .count();
-        boolean allMet = pairsMet == measurement.pairs().size();
-        if (target.ofRatio() && !target.everyPair() && medians.pairsDisagree() && pairsMet > 0 && !allMet) {
+        boolean allMet = measurement.pairs().stream()
+                .filter(pair -> pair.ours().containsKey(figure))
+                .allMatch(pair -> target.met(pair.ours(figure), pair.ratio(figure)));
+        boolean isWithinRange = target.met(medians.ours(), medians.from()) != target.met(medians.ours(), medians.to());
+        if (target.ofRatio() && !target.everyPair() && medians.pairsDisagree() && isWithinRange) {
             return "no result";
         }
         boolean met = target.everyPair() ? allMet : target.met(medians.ours(), medians.ratio());

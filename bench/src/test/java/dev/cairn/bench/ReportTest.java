@@ -12,6 +12,7 @@ import dev.cairn.bench.work.Workloads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -116,6 +117,15 @@ class ReportTest {
                 .contains("| no result (0.90–1.10) | ratio ≤ 0.8 | **missed** |");
         assertThat(table(pairs(ORDINARY, "a fifth: anonymous memory", "MiB", 9, 10, 11, 10)))
                 .contains("| no result (0.90–1.10) | ratio ≤ 1.5 | met |");
+    }
+
+    @Test
+    void shouldNotLetAFewOfManyPairsSpoilTheResult() {
+        // The tables of the sign test give these ranks.
+        assertThat(IntStream.of(1, 5, 8, 9, 15, 30).map(Comparison::outliers)).containsExactly(0, 0, 0, 1, 3, 9);
+        Results results =
+                pairs(KUBERNETES, EVENTS, "ms", 1, 10, 5, 10, 5, 10, 5, 10, 6, 10, 6, 10, 6, 10, 7, 10, 40, 10);
+        assertThat(table(results)).contains("| 0.60 (0.50–0.70) | ratio ≤ 1 | met |");
     }
 
     @Test

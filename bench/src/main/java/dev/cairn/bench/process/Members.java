@@ -4,7 +4,11 @@ import com.google.protobuf.ByteString;
 import dev.cairn.proto.etcdserverpb.ClusterGrpc;
 import dev.cairn.proto.etcdserverpb.KVGrpc;
 import dev.cairn.proto.etcdserverpb.MaintenanceGrpc;
+import dev.cairn.proto.etcdserverpb.Member;
 import dev.cairn.proto.etcdserverpb.MemberAddRequest;
+import dev.cairn.proto.etcdserverpb.MemberListRequest;
+import dev.cairn.proto.etcdserverpb.MemberRemoveRequest;
+import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.proto.etcdserverpb.RangeRequest;
 import dev.cairn.proto.etcdserverpb.StatusRequest;
 import dev.cairn.proto.etcdserverpb.StatusResponse;
@@ -31,6 +35,8 @@ public final class Members implements Channels, AutoCloseable {
     private static final int LARGEST_ANSWER_BYTES = 512 << 20;
     private static final int STATUS_LIMIT_SECONDS = 2;
     private static final long ADD_PAUSE_MILLIS = 500;
+    private static final long POLL_MILLIS = 50;
+    private static final ByteString PROBED_KEY = ByteString.copyFromUtf8("health");
 
     private final Setting setting;
     private final Certificates certificates;
@@ -131,6 +137,19 @@ public final class Members implements Channels, AutoCloseable {
 
     /** Adds a replica and returns when it serves. It is not one of {@link #all}; the caller must close it. */
     public Server addReplica(Path binary) throws IOException {
+        Server replica = addLearner(binary, "--replica");
+        replica.start();
+        return replica;
+    }
+
+    /** Adds a learner, and does not start it. It is not one of {@link #all}; the caller must {@link #dismiss} it. */
+    public Server addLearner(Path binary) throws IOException {
+        Server learner = addLearner(binary, "--initial-cluster-state=existing");
+        learner.logQuietly(collectorLog(), () -> serves(learner));
+        return learner;
+    }
+
+    private Server addLearner(Path binary, String flag) throws IOException {
         Ports ports = Ports.free(setting).getFirst();
         MemberAddRequest add = MemberAddRequest.newBuilder()
                 .addPeerURLs(ports.peerUrl())
@@ -149,11 +168,82 @@ public final class Members implements Channels, AutoCloseable {
             channel.shutdownNow();
         }
         List<String> further = new ArrayList<>(certificates.serverFlags());
-        further.add("--replica");
-        String cluster = initialCluster + ",replica=" + ports.peerUrl();
-        Server replica = new Server(setting, binary, directory.resolve("replica"), "replica", ports, cluster, further);
-        replica.start();
-        return replica;
+        further.add(flag);
+        String cluster = initialCluster + ",learner=" + ports.peerUrl();
+        return new Server(setting, binary, directory.resolve("learner"), "learner", ports, cluster, further);
+    }
+
+    /** A cluster of one with the same certificates, which is not started. The caller must {@link #dismiss} it. */
+    public Server separate(Path binary) {
+        Ports ports = Ports.free(setting).getFirst();
+        String cluster = "other=" + ports.peerUrl();
+        Server server = new Server(setting, binary, file("other"), "other", ports, cluster, certificates.serverFlags());
+        server.logQuietly(collectorLog(), () -> serves(server));
+        return server;
+    }
+
+    /** A path beside the data directories. */
+    public Path file(String name) {
+        return directory.resolve(name);
+    }
+
+    /** Starts a learner, and returns when it reads at the revision that the cluster had before. */
+    public void startAndCatchUp(Server learner) throws IOException {
+        ManagedChannel channel = open(first());
+        try {
+            KVGrpc.KVBlockingStub cluster = KVGrpc.newBlockingStub(channel);
+            PutRequest put = PutRequest.newBuilder().setKey(PROBED_KEY).build();
+            // A new member of etcd serves only after an entry has followed its snapshot.
+            startUntil(learner, cluster.put(put).getHeader().getRevision(), () -> cluster.put(put));
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /** Starts a server, and returns when it reads. */
+    public void startUntilServing(Server server) throws IOException {
+        startUntil(server, 1, () -> {});
+    }
+
+    /** Polls on one connection, because a handshake for each attempt would slow the server down. */
+    private void startUntil(Server server, long revision, Runnable meanwhile) throws IOException {
+        RangeRequest read = RangeRequest.newBuilder()
+                .setKey(PROBED_KEY)
+                .setSerializable(true)
+                .build();
+        ManagedChannel channel = open(server);
+        server.launch();
+        try {
+            server.awaitAnswer(POLL_MILLIS, () -> {
+                meanwhile.run();
+                channel.resetConnectBackoff();
+                try {
+                    var stub = KVGrpc.newBlockingStub(channel).withDeadlineAfter(POLL_MILLIS, TimeUnit.MILLISECONDS);
+                    return stub.range(read).getHeader().getRevision() >= revision;
+                } catch (StatusRuntimeException notYet) {
+                    return false;
+                }
+            });
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /** Kills a server that is not one of {@link #all}, deletes its data, and removes all learners. */
+    public void dismiss(Server server) throws IOException {
+        server.discard();
+        server.deleteData();
+        ManagedChannel channel = open(first());
+        try {
+            ClusterGrpc.ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(channel);
+            cluster.memberList(MemberListRequest.getDefaultInstance()).getMembersList().stream()
+                    .filter(Member::getIsLearner)
+                    .forEach(learner -> cluster.memberRemove(MemberRemoveRequest.newBuilder()
+                            .setID(learner.getID())
+                            .build()));
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     /** Whether the server answers a linearizable read. */
@@ -162,9 +252,7 @@ public final class Members implements Channels, AutoCloseable {
         try {
             return KVGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(STATUS_LIMIT_SECONDS, TimeUnit.SECONDS)
-                    .range(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("health"))
-                            .build())
+                    .range(RangeRequest.newBuilder().setKey(PROBED_KEY).build())
                     .hasHeader();
         } catch (StatusRuntimeException notYet) {
             return false;

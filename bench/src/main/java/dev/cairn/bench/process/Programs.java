@@ -13,6 +13,10 @@ public record Programs(Path oracle, Path own) {
         return oracle.resolve("etcd");
     }
 
+    public Path etcdctl() {
+        return oracle.resolve("etcdctl");
+    }
+
     public Path benchmark() {
         return oracle.resolve("benchmark");
     }

@@ -29,6 +29,10 @@ public final class Server implements AutoCloseable {
     private final Path errors;
     private final String target;
     private final Path data;
+
+    /** The flags that a restore shares with the server. */
+    private final List<String> identity;
+
     private volatile @Nullable Process process;
     private long launchedAtNanos;
     private @Nullable Condition probe;
@@ -44,16 +48,18 @@ public final class Server implements AutoCloseable {
         target = ports.client();
         this.data = data;
         errors = data.resolveSibling(name + ".log");
-        List<String> command = new ArrayList<>(List.of(
-                binary.toString(),
+        identity = List.of(
                 "--name=" + name,
                 "--data-dir=" + data,
+                "--initial-advertise-peer-urls=" + ports.peerUrl(),
+                "--initial-cluster=" + cluster);
+        List<String> command = new ArrayList<>(List.of(
+                binary.toString(),
                 "--listen-client-urls=" + scheme + "://" + target,
                 "--advertise-client-urls=" + scheme + "://" + target,
                 "--listen-peer-urls=" + scheme + "://" + ports.peerListener(),
-                "--initial-advertise-peer-urls=" + ports.peerUrl(),
-                "--initial-cluster=" + cluster,
                 QUOTA));
+        command.addAll(identity);
         command.addAll(further);
         builder = new ProcessBuilder(command).redirectErrorStream(true);
     }
@@ -73,6 +79,17 @@ public final class Server implements AutoCloseable {
     /** @param prefix a command that replaces itself with the server's, which follows it */
     void runUnder(List<String> prefix) {
         builder.command().addAll(0, prefix);
+    }
+
+    /** Creates the data directory from a snapshot. */
+    public void restore(Path etcdutl, Path snapshot) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("snapshot", "restore", snapshot.toString()));
+        arguments.addAll(identity);
+        Tools.run(etcdutl, arguments);
+    }
+
+    void deleteData() throws IOException {
+        Directories.remove(data);
     }
 
     /** The length of the database file, ours or etcd's. */

@@ -10,7 +10,8 @@ public enum Group {
     CLUSTER,
     DISK,
     KUBERNETES,
-    RESTART;
+    RESTART,
+    RECOVERY;
 
     /** The name on the command line. */
     public String label() {

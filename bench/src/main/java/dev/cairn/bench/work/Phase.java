@@ -126,7 +126,7 @@ record Phase(Kubeload.Result clients, List<Reading> readings, Optional<List<Paus
         return pause.endMillis() > first().atMillis() && pause.endMillis() <= last().atMillis();
     }
 
-    private double cpuMillis() {
+    double cpuMillis() {
         return cpuSeconds().stream().mapToDouble(Double::doubleValue).sum() * 1000;
     }
 

@@ -23,6 +23,8 @@ public final class Run implements AutoCloseable {
     private final Plan plan;
     private final Rates.Source rates;
     private @Nullable Members kept;
+    private int pair;
+    private int pairs = 1;
 
     /**
      * @param server the binary of the server
@@ -34,6 +36,29 @@ public final class Run implements AutoCloseable {
         this.scratch = scratch;
         this.plan = plan;
         this.rates = rates;
+    }
+
+    /** @param number counted from 0 */
+    public void beginPair(int number, int of) {
+        pair = number;
+        pairs = of;
+    }
+
+    /** Gives each phase an equal share of the pairs, in order, and returns that of the current pair. */
+    <T> T current(List<T> phases) {
+        return phases.get(pair * phases.size() / pairs);
+    }
+
+    Path etcdctl() {
+        return programs.etcdctl();
+    }
+
+    Path etcdutl() {
+        return server.resolveSibling("etcdutl");
+    }
+
+    Path server() {
+        return server;
     }
 
     Plan plan() {

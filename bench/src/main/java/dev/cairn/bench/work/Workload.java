@@ -21,6 +21,11 @@ public interface Workload {
         return 0;
     }
 
+    /** The number of short pairs that take the place of each pair. {@link #seconds} counts all of them. */
+    default int windows() {
+        return 1;
+    }
+
     /** Starts new servers, or uses those that the run keeps, and stops them afterwards. */
     Sample run(Run run) throws IOException;
 

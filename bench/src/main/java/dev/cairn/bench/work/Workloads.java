@@ -20,8 +20,7 @@ public final class Workloads {
     /** In the order of the table. */
     private static final List<Workload> HEADLINE = List.of(
             new Deployed(Heading.of("Kubernetes, as deployed", Group.KUBERNETES, Deployed.allTargets())),
-            new UpdatesAndLists(
-                    Heading.of("Kubernetes, updates and lists", Group.KUBERNETES, UpdatesAndLists.allTargets())),
+            new ShortWindows(Heading.of("Kubernetes, in short windows", Group.KUBERNETES, ShortWindows.allTargets())),
             new OrdinaryLoad(Heading.of("Kubernetes, after ten minutes", Group.KUBERNETES, OrdinaryLoad.allTargets())),
             new ColdStart(Heading.of("Kubernetes, cold start", Group.KUBERNETES, ColdStart.allTargets())),
             new KubernetesLoad(Heading.of("Kubernetes", Group.KUBERNETES, KubernetesLoad.allTargets())),
@@ -71,7 +70,13 @@ public final class Workloads {
                     FailOver.Loss.MACHINE,
                     3));
 
-    private static final List<Workload> WATCHES_AND_LEASES = List.of(
+    private static final List<Workload> GROUPED = List.of(
+            transfer("100 MB", new KubernetesCluster(22_000, 6_700, 0), false),
+            transfer("900 MB", new KubernetesCluster(200_000, 60_000, 0), false),
+            transfer("900 MB, encrypted", new KubernetesCluster(200_000, 60_000, 0), true),
+            transfer("900 MB, 120 updates a second", new KubernetesCluster(200_000, 60_000, 120), false),
+            new ConnectionStorm(
+                    Heading.of("2,000 clients connect", Group.RECOVERY, ConnectionStorm.allTargets()), 2_000),
             new Watching(Heading.of("watch, 1,000 watchers", Group.WATCH, WATCHES), 1_000, 0, 20, 100),
             new Watching(Heading.of("watch, 10,000 watchers", Group.WATCH, WATCHES), 10_000, 0, 2, 20),
             new Watching(
@@ -98,6 +103,7 @@ public final class Workloads {
     /** Workloads that take so long that they run only when selected by name. */
     private static final List<Workload> NAMED = List.of(
             new Endurance(Heading.of("Kubernetes, an hour", Group.KUBERNETES, Endurance.allTargets())),
+            transfer("8 GB", new KubernetesCluster(1_780_000, 533_000, 0), false),
             // 30 pods for each node, as at Kubernetes' limit of 150,000. A node renews its lease every ten seconds.
             sizing("laptop", Setting.KUBERNETES_ONE_MEMBER, new KubernetesCluster(3, 100, 5)),
             sizing("500 nodes", Setting.KUBERNETES, new KubernetesCluster(500, 15_000, 100)),
@@ -112,7 +118,7 @@ public final class Workloads {
 
     /** The workloads that run when their group is selected. */
     public static List<Workload> grouped() {
-        return Stream.concat(HEADLINE.stream(), WATCHES_AND_LEASES.stream()).toList();
+        return Stream.concat(HEADLINE.stream(), GROUPED.stream()).toList();
     }
 
     /** Includes the workloads that run only when selected by name. */
@@ -122,6 +128,11 @@ public final class Workloads {
 
     public static Optional<Workload> named(String name) {
         return all().stream().filter(workload -> workload.name().equals(name)).findFirst();
+    }
+
+    private static StoreTransfer transfer(String name, KubernetesCluster size, boolean encrypted) {
+        return new StoreTransfer(
+                Heading.of("store of " + name, Group.RECOVERY, StoreTransfer.allTargets()), size, encrypted);
     }
 
     private static Sizing sizing(String name, Setting setting, KubernetesCluster size) {
