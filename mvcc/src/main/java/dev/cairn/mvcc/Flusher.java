@@ -17,6 +17,9 @@ public interface Flusher {
      */
     int doWork(long nowNanos);
 
+    /** Whether the last calls of {@link #doWork} have found nothing to flush or to compact, for a second or more. */
+    boolean isIdle();
+
     /**
      * Makes everything up to the last {@code MvccStore.applied} durable before it returns. The apply loop may call it
      * only between two entries.

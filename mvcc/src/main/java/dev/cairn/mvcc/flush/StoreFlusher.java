@@ -73,6 +73,8 @@ import org.slf4j.LoggerFactory;
  * room.
  */
 public final class StoreFlusher implements Flusher {
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final Logger LOG = LoggerFactory.getLogger(StoreFlusher.class);
 
     /**
@@ -150,6 +152,11 @@ public final class StoreFlusher implements Flusher {
     @GuardedBy("lock")
     private boolean hasClock;
 
+    @GuardedBy("lock")
+    private long busyAtNanos;
+
+    private volatile boolean idle;
+
     /** The changes that were flushed while compaction was behind, and for which it has not yet taken extra steps. */
     @GuardedBy("lock")
     private long unmatchedChanges;
@@ -183,6 +190,7 @@ public final class StoreFlusher implements Flusher {
             state.checkWritable();
             if (!hasClock) {
                 hasClock = true;
+                busyAtNanos = nowNanos;
                 flushedAtNanos = nowNanos;
                 compactedAtNanos = nowNanos - options.compactionPauseNanos();
             }
@@ -196,10 +204,19 @@ public final class StoreFlusher implements Flusher {
                 compactedAtNanos = nowNanos;
                 done += compactLocked() ? 1 : 0;
             }
+            if (done > 0 || compactor.isPending() || state.overlay().view().bytes() > 0) {
+                busyAtNanos = nowNanos;
+            }
+            idle = nowNanos - busyAtNanos >= IDLE_NANOS;
             return done + catchUp();
         } finally {
             lock.unlock();
         }
+    }
+
+    @Override
+    public boolean isIdle() {
+        return idle;
     }
 
     @GuardedBy("lock")

@@ -14,6 +14,7 @@ import dev.cairn.mvcc.store.StoreInternals;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import java.time.Duration;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -82,6 +83,19 @@ class StoreFlusherTest {
 
         store.flusher().doWork(2 * INTERVAL_NANOS);
         assertThat(store.flusher().durableIndex()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldBeIdleOnlyAfterASecondWithoutChanges() throws KvException {
+        long second = TimeUnit.SECONDS.toNanos(1);
+        store.flusher().doWork(second - 1);
+        assertThat(store.flusher().isIdle()).isFalse();
+        store.flusher().doWork(second);
+        assertThat(store.flusher().isIdle()).isTrue();
+
+        put(1, 100);
+        store.flusher().doWork(second + 1);
+        assertThat(store.flusher().isIdle()).isFalse();
     }
 
     @Test

@@ -23,6 +23,7 @@ import dev.cairn.member.restore.RevisionRaise;
 import dev.cairn.member.snapshot.DamageHandOver;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.memory.MemoryUse;
+import dev.cairn.mvcc.Flusher;
 import dev.cairn.raft.RaftConfig;
 import dev.cairn.raft.RaftNode;
 import dev.cairn.raft.RaftRole;
@@ -51,6 +52,9 @@ import org.jspecify.annotations.Nullable;
 public final class MemberCore {
     private static final long TOKENS_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long FLUSH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /** The first write after a pause is noticed within the usual time between two flushes. */
+    private static final long IDLE_FLUSH_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final ServerConfig config;
     private final Path walDirectory;
@@ -272,8 +276,9 @@ public final class MemberCore {
 
     /** The duties of the flushing thread. */
     public List<Duty> flushing() {
+        Flusher store = stateMachine.store().flusher();
         Duty flusher = PeriodicDuties.every(
-                FLUSH_POLL_NANOS, clock.nanos(), stateMachine.store().flusher()::doWork);
+                () -> store.isIdle() ? IDLE_FLUSH_POLL_NANOS : FLUSH_POLL_NANOS, clock.nanos(), store::doWork);
         return Stream.concat(Stream.of(flusher), stateMachine.spaceLimits().stream())
                 .toList();
     }

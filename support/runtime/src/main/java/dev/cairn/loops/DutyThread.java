@@ -2,6 +2,7 @@ package dev.cairn.loops;
 
 import dev.cairn.threads.ThreadOwner;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 public final class DutyThread implements Runnable {
     private static final int RUNNING = 0;
     private static final int ABOUT_TO_SLEEP = 1;
+
+    /** A duty runs at most this much after its deadline in order to share a wake-up, and at most half its wait. */
+    private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ThreadOwner owner;
     private final String name;
@@ -146,15 +150,32 @@ public final class DutyThread implements Runnable {
         return work;
     }
 
-    private void sleep() {
-        long now = System.nanoTime();
-        long wait = Long.MAX_VALUE;
+    /**
+     * The time until the first deadline, or until the last of those that follow it closely. On an idle machine a
+     * wake-up costs more than most duties, and periodic duties that have once run together stay together.
+     */
+    static long waitNanos(List<Duty> duties, long nowNanos) {
+        long first = Long.MAX_VALUE;
         for (Duty duty : duties) {
-            long deadline = duty.nextDeadlineNanos();
-            if (deadline != Long.MAX_VALUE) {
-                wait = Math.min(wait, deadline - now);
+            first = Math.min(first, waitNanos(duty, nowNanos));
+        }
+        long last = first;
+        for (int i = 0; duties.size() > 1 && first > 0 && i < duties.size(); i++) {
+            long wait = waitNanos(duties.get(i), nowNanos);
+            if (wait - first <= Math.min(first / 2, SLACK_NANOS)) {
+                last = Math.max(last, wait);
             }
         }
+        return last;
+    }
+
+    private static long waitNanos(Duty duty, long nowNanos) {
+        long deadline = duty.nextDeadlineNanos();
+        return deadline == Long.MAX_VALUE ? deadline : deadline - nowNanos;
+    }
+
+    private void sleep() {
+        long wait = waitNanos(duties, System.nanoTime());
         if (wait <= 0 || state.get() != ABOUT_TO_SLEEP) {
             return;
         }

@@ -1,5 +1,7 @@
 package dev.cairn.loops;
 
+import java.util.function.LongSupplier;
+
 /** Duties that run by time. Each is confined to the thread that runs it. */
 public final class PeriodicDuties {
     /** Work that needs the current time of its thread. */
@@ -16,13 +18,19 @@ public final class PeriodicDuties {
 
     /** A duty that runs whenever its thread is woken, and at least once per interval. */
     public static Duty every(long intervalNanos, long startNanos, TimedWork work) {
+        return every(() -> intervalNanos, startNanos, work);
+    }
+
+    /** As above, with an interval that is asked for after each run. */
+    public static Duty every(LongSupplier intervalNanos, long startNanos, TimedWork work) {
         return new Duty() {
             private long next = startNanos;
 
             @Override
             public int doWork(long nowNanos) {
-                next = nowNanos + intervalNanos;
-                return work.doWork(nowNanos);
+                int done = work.doWork(nowNanos);
+                next = nowNanos + intervalNanos.getAsLong();
+                return done;
             }
 
             @Override

@@ -3,6 +3,7 @@ package dev.cairn.loops;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cairn.threads.ThreadOwner;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -36,6 +37,22 @@ class DutyThreadTest {
             assertThat(seen.await(30, TimeUnit.SECONDS)).as("item %s", i).isTrue();
         }
         thread.stop();
+    }
+
+    @Test
+    void shouldWakeOnceForDeadlinesThatAreClose() {
+        assertThat(waitMillis(100, 140, 160)).isEqualTo(140);
+        assertThat(waitMillis(1000, 1051)).isEqualTo(1000);
+        assertThat(waitMillis(10, 16, 15)).isEqualTo(15);
+        assertThat(waitMillis(-5, 1)).isEqualTo(-5);
+    }
+
+    private static long waitMillis(long... deadlines) {
+        List<Duty> duties = new ArrayList<>(List.of(now -> 0));
+        for (long millis : deadlines) {
+            duties.add(PeriodicDuties.every(1, TimeUnit.MILLISECONDS.toNanos(millis), now -> 0));
+        }
+        return TimeUnit.NANOSECONDS.toMillis(DutyThread.waitNanos(duties, 0));
     }
 
     @Test

@@ -81,6 +81,9 @@ public final class EventLog {
 
     void observe(State now, long wallMillis) {
         nowMillis = wallMillis;
+        if (now.equals(before)) {
+            return;
+        }
         if (before.current()) {
             membership(now);
             alarms(now);
