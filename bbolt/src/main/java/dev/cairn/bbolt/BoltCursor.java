@@ -90,10 +90,7 @@ public final class BoltCursor {
      * Moves to the first element whose key is greater than or equal to the wanted one. Returns false if there is none.
      */
     public boolean seek(byte[] wanted) throws IOException {
-        started = true;
-        path.clear();
-        lastKey = null;
-        enterRoot();
+        restart();
         while (true) {
             Level level = path.element();
             if (level.page.isLeaf()) {
@@ -103,6 +100,26 @@ public final class BoltCursor {
             level.index = Math.max(0, elementsBelow(level, wanted, true) - 1);
             descend(level);
         }
+    }
+
+    /** Moves to the last element. Returns false if there is none. */
+    public boolean last() throws IOException {
+        restart();
+        while (!path.element().page.isLeaf()) {
+            Level level = path.element();
+            level.index = level.page.count() - 1;
+            descend(level);
+        }
+        Level leaf = path.element();
+        leaf.index = Math.max(-1, leaf.page.count() - 2);
+        return next();
+    }
+
+    private void restart() throws IOException {
+        started = true;
+        path.clear();
+        lastKey = null;
+        enterRoot();
     }
 
     /**

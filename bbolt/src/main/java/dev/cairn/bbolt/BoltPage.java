@@ -43,6 +43,9 @@ final class BoltPage {
             if (whole != null) {
                 return slice(whole, (int) position, wanted);
             }
+            if (this == contents && length <= WINDOW_BYTES) {
+                return elements.at(position, wanted);
+            }
             ByteBuffer held = bytes;
             if (held == null || position < from || position + wanted > from + held.limit()) {
                 from = length <= WINDOW_BYTES ? 0 : position;

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first of the two passes that write a file. From the lengths of all pairs it computes the length of the file and
+ * The first of the two passes that send a file. From the lengths of all pairs it computes the length of the file and
  * the number of its root page. The first pages of the file contain the latter, so both are needed before anything is
  * written. Confined to one thread.
  *

@@ -18,7 +18,9 @@ public final class BoltWriter {
     /** Both meta pages refer to the same root. The first one has the higher transaction number. */
     static final long TRANSACTION = 2;
 
-    private final BoltPlan plan;
+    /** Null if the meta pages are written last. */
+    private final @Nullable BoltPlan plan;
+
     private final PageOutput output;
     private final TreeWriter root;
     private @Nullable TreeWriter openTree;
@@ -38,14 +40,34 @@ public final class BoltWriter {
      * @param label see {@link BoltFile#label}
      */
     public BoltWriter(WritableByteChannel out, BoltPlan plan, long label) throws IOException {
+        this(new PageOutput(out, plan.pageSize()), plan);
+        output.write(metaPages(plan.rootPage(), plan.pages(), label));
+    }
+
+    private BoltWriter(PageOutput output, @Nullable BoltPlan plan) {
         this.plan = plan;
-        this.output = new PageOutput(out, plan.pageSize());
+        this.output = output;
         this.root = new TreeWriter(output);
+    }
+
+    /**
+     * A writer that needs no first pass, for an output whose beginning the caller can replace afterwards with the
+     * result of {@link #finish}. Until then the meta pages are zeros.
+     */
+    public static BoltWriter withoutPlan(WritableByteChannel out, int pageSize) throws IOException {
+        BoltWriter writer = new BoltWriter(new PageOutput(out, pageSize), null);
+        writer.output.write(ByteBuffer.allocate((int) BoltFormat.FIRST_PAGE * pageSize));
+        return writer;
+    }
+
+    private ByteBuffer metaPages(long rootPage, long pages, long label) {
+        ByteBuffer both = ByteBuffer.allocate((int) BoltFormat.FIRST_PAGE * output.pageSize());
         for (long page = 0; page < BoltFormat.FIRST_PAGE; page++) {
-            BoltMeta meta = new BoltMeta(
-                    plan.pageSize(), plan.rootPage(), 0, BoltFormat.NO_FREELIST, plan.pages(), TRANSACTION - page);
-            output.write(meta.encode(page).putLong(BoltFormat.LABEL_OFFSET, label));
+            BoltMeta meta =
+                    new BoltMeta(output.pageSize(), rootPage, 0, BoltFormat.NO_FREELIST, pages, TRANSACTION - page);
+            both.put(meta.encode(page).putLong(BoltFormat.LABEL_OFFSET, label));
         }
+        return both.flip();
     }
 
     /** Starts a bucket; its pairs follow. */
@@ -102,14 +124,16 @@ public final class BoltWriter {
     /**
      * Writes the remaining pages.
      *
+     * @return the meta pages, without a label
      * @throws IllegalStateException when the data does not match the plan; the output is then unusable
      */
-    public void finish() throws IOException {
+    public ByteBuffer finish() throws IOException {
         closeBucket();
         long rootPage = root.finish();
-        if (rootPage != plan.rootPage() || output.nextPage() != plan.pages()) {
+        if (plan != null && (rootPage != plan.rootPage() || output.nextPage() != plan.pages())) {
             throw new IllegalStateException("planned " + plan.pages() + " pages with root page " + plan.rootPage()
                     + ", wrote " + output.nextPage() + " pages with root page " + rootPage);
         }
+        return metaPages(rootPage, output.nextPage(), 0);
     }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,15 @@ class BoltWriterTest {
             try (BoltFile file = BoltFile.open(path)) {
                 file.check();
                 compare(file, content, "seed " + seed + " round " + round);
+                for (Map.Entry<byte[], NavigableMap<byte[], byte[]>> bucket : content.buckets.entrySet()) {
+                    BoltCursor cursor = Objects.requireNonNull(file.root().bucket(bucket.getKey()))
+                            .cursor();
+                    assertThat(cursor.last() ? cursor.key() : null)
+                            .isEqualTo(
+                                    bucket.getValue().isEmpty()
+                                            ? null
+                                            : bucket.getValue().lastKey());
+                }
             }
             Files.delete(path);
         }

@@ -19,9 +19,11 @@ package dev.cairn.mvcc;
  * @param hashFilterBits the size of the filter of superseded revisions. With more revisions, more keys are looked up
  * @param dictionarySampleBytes the size of the values on which a dictionary is trained; 2 MiB take a tenth of a second
  * @param recompressedRecordsPerStep the records that a defragmentation compresses again between two flushes
- * @param imagePieceBytes the data of a snapshot that is read in one transaction, unless a single record is larger
+ * @param imagePieceBytes the data of a snapshot that is read in one transaction, or compressed in one task of an
+ *     import, unless a single record is larger
  * @param imagePiecePairs the same limit for the number of records
- * @param loadBatchBytes the revisions of a received store that are written in one transaction
+ * @param loadBatchBytes the revisions of a received store that are written in one transaction; more would outlive
+ *     the young generation
  * @param loadBatchRevisions the same limit for their number
  * @param loadKeysBytes the memory for the keys of a received store that are not written yet
  * @param sliceEntries the entries of one slice of a long read; 2048 take about half a millisecond
@@ -76,7 +78,7 @@ public record StoreLimits(
             /* recompressedRecordsPerStep= */ 1000,
             /* imagePieceBytes= */ 256 << 10,
             /* imagePiecePairs= */ 2048,
-            /* loadBatchBytes= */ 16 << 20,
+            /* loadBatchBytes= */ 4 << 20,
             /* loadBatchRevisions= */ 50_000,
             /* loadKeysBytes= */ 64 << 20,
             /* sliceEntries= */ 2048,

@@ -18,6 +18,9 @@ import java.util.function.LongSupplier;
  * changes once it is returned.
  */
 public final class StoreOptions implements Cloneable {
+    /** With more, the thread that reads and writes could not keep them busy. */
+    private static final int IMPORT_THREADS_MAX = 6;
+
     private final Backend.Factory backend;
     private long flushIntervalNanos = Duration.ofMillis(100).toNanos();
     private long smallFlushIntervalNanos;
@@ -30,6 +33,7 @@ public final class StoreOptions implements Cloneable {
     private Consumer<Throwable> onFailure = failure -> {};
     private StoreMeter meter = StoreMeter.NONE;
     private boolean compresses = true;
+    private int importThreads = 1;
     private StoreLimits limits = StoreLimits.DEFAULT;
     private LongSupplier clock = System::nanoTime;
 
@@ -149,6 +153,12 @@ public final class StoreOptions implements Cloneable {
         return copy;
     }
 
+    public StoreOptions withImportThreads(int threads) {
+        StoreOptions copy = copy();
+        copy.importThreads = Math.clamp(threads, 1, IMPORT_THREADS_MAX);
+        return copy;
+    }
+
     public StoreOptions withoutCompression() {
         StoreOptions copy = copy();
         copy.compresses = false;
@@ -235,6 +245,11 @@ public final class StoreOptions implements Cloneable {
     /** Whether long values are compressed, which needs a native library. */
     public boolean compresses() {
         return compresses;
+    }
+
+    /** The threads that compress values while the store is loaded, including the one that loads it. */
+    public int importThreads() {
+        return importThreads;
     }
 
     /** Whether the process has the memory for a training, which also takes about 10 MiB outside the heap. */

@@ -4,6 +4,7 @@ import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
@@ -49,6 +50,9 @@ final class Peer {
 
     /** The peer URLs in the peer's latest request for a stream, separated by commas. */
     private volatile String advertised = "";
+
+    /** According to the same request. */
+    private volatile SnapshotFormat snapshotFormat = SnapshotFormat.DATABASE;
 
     Peer(Link link, List<PeerUrl> urls, InboundFilter inboundFilter, Executor blocking, Runnable snapshotEnded) {
         this.link = link;
@@ -129,9 +133,16 @@ final class Peer {
     }
 
     /** The peer has requested a stream on this channel. Called on the channel's event loop. */
-    StreamWriter.Connection attach(StreamKind kind, Channel channel, String peerUrls) {
-        advertised = peerUrls;
+    StreamWriter.Connection attach(StreamKind kind, Channel channel, HttpHeaders request) {
+        advertised = request.get(PeerHeaders.PEER_URLS, "");
+        snapshotFormat = SnapshotFormat.STORE_STREAM.path().equals(request.get(PeerHeaders.SNAPSHOTS))
+                ? SnapshotFormat.STORE_STREAM
+                : SnapshotFormat.DATABASE;
         return writer(kind).attach(channel);
+    }
+
+    SnapshotFormat snapshotFormat() {
+        return snapshotFormat;
     }
 
     List<String> advertisedUrls() {

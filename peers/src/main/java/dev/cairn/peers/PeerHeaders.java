@@ -34,6 +34,9 @@ final class PeerHeaders {
     /** {@link Claims#report} in base64, wherever {@link #DIRECTORIES} is. */
     static final String REPORT = "X-Cairn-History";
 
+    /** In the request for a stream: the path of the format in which the sender prefers its snapshots. */
+    static final String SNAPSHOTS = "X-Cairn-Snapshots";
+
     static final String DIRECTORY_MISMATCH = "data directory ID mismatch";
     static final String INCOMPATIBLE_VERSION = "incompatible version";
     static final String CLUSTER_ID_MISMATCH = "cluster ID mismatch";

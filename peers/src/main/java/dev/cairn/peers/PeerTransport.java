@@ -204,6 +204,12 @@ public final class PeerTransport implements AutoCloseable {
         peers.forEach(peer -> peer.beat(heartbeat));
     }
 
+    /** The format in which the member has last asked for its snapshots; etcd's if it has not asked. */
+    public SnapshotFormat snapshotFormat(long id) {
+        Peer peer = peer(id);
+        return peer == null ? SnapshotFormat.DATABASE : peer.snapshotFormat();
+    }
+
     /**
      * Sends a snapshot. If the member is not a peer, or if too many snapshots are waiting, the snapshot is dropped and
      * reported as failed from within this call.

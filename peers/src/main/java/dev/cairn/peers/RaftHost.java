@@ -37,6 +37,9 @@ public interface RaftHost {
     /** Sending a snapshot to a member has ended. Called once for each snapshot message. */
     void reportSnapshot(long id, boolean delivered);
 
+    /** Whether {@link #receiveSnapshot} also takes the format {@link SnapshotFormat#STORE_STREAM}. */
+    boolean takesStoreStreams();
+
     /**
      * Opens the destination for the database of an incoming snapshot. Called on the executor for blocking work, as are
      * the methods of the result. The message is passed to {@link #process} after the database is durable.

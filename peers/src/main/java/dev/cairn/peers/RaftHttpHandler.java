@@ -152,7 +152,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         int query = uri.indexOf('?');
         String path = query < 0 ? uri : uri.substring(0, query);
         boolean ours = path.equals(PIPELINE)
-                || path.equals(SnapshotSender.PATH)
+                || SnapshotFormat.isPath(path)
                 || path.equals(Prober.PATH)
                 || path.startsWith(StreamKind.PATH_PREFIX);
         if (!ours || request.decoderResult().isFailure()) {
@@ -292,7 +292,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         ctx.writeAndFlush(response);
         // This response is the connection's last one, and the stream frames its chunks itself.
         ctx.pipeline().get(CombinedChannelDuplexHandler.class).removeOutboundHandler();
-        stream = peer.attach(kind, ctx.channel(), headers.get(PeerHeaders.PEER_URLS, ""));
+        stream = peer.attach(kind, ctx.channel(), headers);
     }
 
     @Override
@@ -347,7 +347,7 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
 
     /** Refuses a request in the same way as Go's HTTP library. */
     private void refuse(ChannelHandlerContext ctx, String path, int status, String text) {
-        if (path.equals(SnapshotSender.PATH)) {
+        if (SnapshotFormat.isPath(path)) {
             listener.snapshotRefused();
         }
         body = new DiscardedBody(ctx, status, text + "\n", null);

@@ -36,6 +36,9 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
      */
     static final int RECEIVING_MAX = 8;
 
+    /** The status for a {@link SnapshotSink.DamagedContentException}, which etcd never sends. */
+    static final int DAMAGED_CONTENT = 422;
+
     /** 1 MiB in the parts of the HTTP decoder. One read from the socket may add to it. */
     private static final int PENDING_PARTS_MAX = 128;
 
@@ -166,7 +169,7 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
                 .addKeyValue("incoming-snapshot-index", snapshot.metadata().index())
                 .log();
         if (receiving.incrementAndGet() > RECEIVING_MAX) {
-            failed("too many concurrent incoming snapshots");
+            failed(500, "too many concurrent incoming snapshots");
             return;
         }
         if (in.isReadable()) {
@@ -200,7 +203,7 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
             opened = true;
             job(() -> sink = host.receiveSnapshot(current));
         } else if (target == null) {
-            failed("snapshot sink is not available");
+            failed(500, "snapshot sink is not available");
         } else if (!pending.isEmpty()) {
             List<ByteBuf> parts = pending;
             pending = new ArrayList<>();
@@ -233,27 +236,29 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
         jobRunning = true;
         try {
             blocking.execute(() -> {
-                String failure = null;
+                Exception failure = null;
                 try {
                     work.run();
                 } catch (IOException | RuntimeException e) {
-                    failure = GoErrors.text(e);
+                    failure = e;
                 }
-                String reason = failure;
+                Exception reason = failure;
                 ctx.executor().execute(() -> jobEnded(reason));
             });
         } catch (RejectedExecutionException e) {
-            jobEnded(GoErrors.text(e));
+            jobEnded(e);
         }
     }
 
-    private void jobEnded(@Nullable String failure) {
+    private void jobEnded(@Nullable Exception failure) {
         jobRunning = false;
         if (ended) {
             // The connection was lost in the meantime.
             abort();
         } else if (failure != null) {
-            failed(failure);
+            failed(
+                    failure instanceof SnapshotSink.DamagedContentException ? DAMAGED_CONTENT : 500,
+                    GoErrors.text(failure));
         } else if (committing) {
             deliver();
         } else {
@@ -287,14 +292,14 @@ final class SnapshotReceiver implements RaftHttpHandler.Body {
         refuse(new Result(400, "failed to decode raft message (" + reason + ")\n"));
     }
 
-    private void failed(String reason) {
+    private void failed(int status, String reason) {
         ThreadOwner.report(Incident.SNAPSHOT_NOT_RECEIVED, reason);
         LOG.atWarn()
                 .setMessage("failed to save incoming database snapshot")
                 .addKeyValue("remote-snapshot-sender-id", sender())
                 .addKeyValue("error", reason)
                 .log();
-        refuse(new Result(500, "failed to save KV snapshot (" + reason + ")\n"));
+        refuse(new Result(status, "failed to save KV snapshot (" + reason + ")\n"));
     }
 
     private void refuse(Result result) {

@@ -24,6 +24,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -43,7 +44,6 @@ import org.slf4j.LoggerFactory;
 final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
 
-    static final String PATH = "/raft/snapshot";
     private static final int CHUNK_BYTES = 256 << 10;
     private static final int RESPONSE_BYTES_MAX = 64 << 10;
 
@@ -130,6 +130,7 @@ final class SnapshotSender {
             link.listener().snapshotSendBegun(link.peer());
             LOG.atInfo()
                     .setMessage("sending database snapshot")
+                    .addKeyValue("format", source.format().name().toLowerCase(Locale.ROOT))
                     .addKeyValue("snapshot-index", index())
                     .addKeyValue("remote-peer-id", Long.toHexString(link.peer()))
                     .log();
@@ -160,7 +161,8 @@ final class SnapshotSender {
         }
 
         private void writeHead(Channel to) {
-            HttpRequest request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, PATH);
+            HttpRequest request = new DefaultHttpRequest(
+                    HttpVersion.HTTP_1_1, HttpMethod.POST, source.format().path());
             request.headers().set("Host", url.authority());
             request.headers().set("Content-Type", "application/octet-stream");
             request.headers().set("Transfer-Encoding", "chunked");
@@ -249,6 +251,10 @@ final class SnapshotSender {
         void responded(PeerHttpConnection.Result result) {
             if (PostOutcome.isMemberRemoved(result)) {
                 link.host().removedFromCluster(link.peer());
+            }
+            if (result instanceof PeerHttpConnection.Result.Response response
+                    && response.status() == SnapshotReceiver.DAMAGED_CONTENT) {
+                source.refusedAsDamaged();
             }
             String failure = PostOutcome.failure(result);
             if (failure == null) {

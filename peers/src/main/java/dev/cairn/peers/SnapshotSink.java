@@ -8,6 +8,15 @@ import java.nio.ByteBuffer;
  * blocking work. The last call is exactly one {@link #commit} or {@link #abort}.
  */
 public interface SnapshotSink {
+    /** The database has arrived intact, but its sender has read it from a damaged store. */
+    final class DamagedContentException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        public DamagedContentException(String message) {
+            super(message);
+        }
+    }
+
     /** Appends bytes. The buffer is only valid during the call. */
     void write(ByteBuffer bytes) throws IOException;
 

@@ -129,6 +129,9 @@ final class StreamReader {
         Claims claims = link.claims();
         PeerHeaders.introduce(request.headers(), link.config(), claims);
         request.headers().set(PeerHeaders.TO, Long.toHexString(link.peer()));
+        if (link.host().takesStoreStreams()) {
+            request.headers().set(PeerHeaders.SNAPSHOTS, SnapshotFormat.STORE_STREAM.path());
+        }
         if (claims.hasQuorum()) {
             request.headers().set(PeerHeaders.QUORUM, "true");
         }

@@ -707,6 +707,43 @@ class PeerTransportTest {
     }
 
     @Test
+    void shouldOfferStoreStreamsOnlyToAMemberThatAsks() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B)) {
+            b.takesStoreStreams = true;
+            connect(a, b);
+            assertThat(b.transport.snapshotFormat(A)).isEqualTo(SnapshotFormat.DATABASE);
+            assertThat(a.transport.snapshotFormat(B)).isEqualTo(SnapshotFormat.STORE_STREAM);
+            TestSource source = new TestSource(snapshot(9), new ByteArrayInputStream(new byte[10]));
+            source.format = SnapshotFormat.STORE_STREAM;
+            a.transport.sendSnapshot(source);
+            awaiting().untilAsserted(() -> assertThat(a.snapshotReports).containsExactly(true));
+
+            // As after a move back to etcd.
+            b.takesStoreStreams = false;
+            b.transport.removePeer(A);
+            b.transport.addPeer(A, List.of(a.url()));
+            awaiting().until(() -> a.transport.snapshotFormat(B) == SnapshotFormat.DATABASE);
+        }
+    }
+
+    @Test
+    void shouldTellTheSenderOfDamagedContent() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B)) {
+            connect(a, b);
+            b.findsDamage = true;
+            TestSource source = new TestSource(snapshot(9), new ByteArrayInputStream(new byte[10]));
+            a.transport.sendSnapshot(source);
+
+            awaiting().until(() -> source.released.get() == 1);
+            assertThat(source.damaged).isTrue();
+            assertThat(source.delivered).isFalse();
+            assertThat(b.received).isEmpty();
+        }
+    }
+
+    @Test
     void shouldReportASnapshotThatCannotBeSaved() {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B)) {
@@ -719,6 +756,8 @@ class PeerTransportTest {
             awaiting().untilAsserted(() -> assertThat(b.sinkCalls).containsExactly("abort"));
             assertThat(b.received).isEmpty();
             awaiting().until(() -> source.released.get() == 1);
+
+            assertThat(source.damaged).isFalse();
 
             b.diskBroken = false;
             a.transport.sendSnapshot(new TestSource(snapshot(10), new ByteArrayInputStream(new byte[300_000])));
@@ -801,6 +840,8 @@ class PeerTransportTest {
     private static final class TestSource implements SnapshotSource {
         final AtomicInteger released = new AtomicInteger();
         volatile boolean delivered;
+        volatile boolean damaged;
+        SnapshotFormat format = SnapshotFormat.DATABASE;
         private final Message message;
         private final InputStream database;
 
@@ -815,8 +856,18 @@ class PeerTransportTest {
         }
 
         @Override
+        public SnapshotFormat format() {
+            return format;
+        }
+
+        @Override
         public InputStream open() {
             return database;
+        }
+
+        @Override
+        public void refusedAsDamaged() {
+            damaged = true;
         }
 
         @Override

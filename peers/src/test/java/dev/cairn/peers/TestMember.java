@@ -100,6 +100,8 @@ final class TestMember implements RaftHost, Admission, PeerListener, AutoCloseab
     volatile boolean foreign;
     volatile boolean full;
     volatile boolean diskBroken;
+    volatile boolean findsDamage;
+    volatile boolean takesStoreStreams;
 
     /** Closes the newest connection after the next message, before its response. */
     volatile boolean hangsUp;
@@ -283,6 +285,11 @@ final class TestMember implements RaftHost, Admission, PeerListener, AutoCloseab
     }
 
     @Override
+    public boolean takesStoreStreams() {
+        return takesStoreStreams;
+    }
+
+    @Override
     public SnapshotSink receiveSnapshot(Message message) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         return new SnapshotSink() {
@@ -297,7 +304,10 @@ final class TestMember implements RaftHost, Admission, PeerListener, AutoCloseab
             }
 
             @Override
-            public void commit() {
+            public void commit() throws IOException {
+                if (findsDamage) {
+                    throw new DamagedContentException("another hash");
+                }
                 databases.add(bytes.toByteArray());
                 sinkCalls.add("commit");
             }

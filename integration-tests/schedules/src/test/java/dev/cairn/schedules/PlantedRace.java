@@ -46,6 +46,22 @@ enum PlantedRace {
                     Sources.STORE + "flush/StoreFlusher.java",
                     "return state.backend().defragment(throttle);",
                     "state.backend().defragment(throttle).close(); return () -> {};")),
+    /** Two threads take the same piece, and nobody takes the next one. */
+    PIECE_TAKEN_TWICE(
+            Scenario.IMPORT,
+            "on Fray|no end|eadlock",
+            new Edit(
+                    Sources.STORE + "snapshot/ParallelCompression.java",
+                    "Piece piece = waiting.poll();",
+                    "Piece piece = waiting.peek(); waiting.poll();")),
+    /** A stream that begins during the close keeps its store open. */
+    STORE_BEGUN_AFTER_CLOSE(
+            Scenario.ARRIVING_STORES,
+            "stores after the close",
+            new Edit(
+                    "server/storage/src/main/java/dev/cairn/storage/install/IncomingSnapshots.java",
+                    "superfluous = closed ? next : arriving;",
+                    "superfluous = arriving;")),
     /** A response that is dropped during a read takes its missing copies for damage. */
     COPIES_DROPPED_DURING_READ(
             Scenario.RESPONSE,

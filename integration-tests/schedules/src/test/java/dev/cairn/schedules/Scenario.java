@@ -5,6 +5,8 @@ enum Scenario {
     WATCH(schedule -> new WatchScenario(schedule).run()),
     STORE(schedule -> StoreScenario.inMemory(schedule).run()),
     DEFRAGMENT(schedule -> StoreScenario.onLmdb(schedule).run()),
+    IMPORT(schedule -> new ImportScenario(schedule).compress()),
+    ARRIVING_STORES(schedule -> new ImportScenario(schedule).receive()),
     RESPONSE(schedule -> new ResponseScenario(schedule).run()),
     POSTPONED_RANGES(schedule -> new PostponedRangesScenario(schedule).run()),
     LOOPS(schedule -> new LoopsScenario(schedule).run()),

@@ -6,6 +6,7 @@ import dev.cairn.member.guard.MessageFilter;
 import dev.cairn.member.loop.RaftInbox;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
+import dev.cairn.peers.SnapshotFormat;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.MessageType;
 import dev.cairn.storage.snapshot.OutgoingSnapshots;
@@ -51,7 +52,9 @@ final class SimPeers implements MemberEnvironment.Peers {
         others.removeIf(message -> {
             boolean snapshot = message.type() == MessageType.SNAP;
             if (snapshot && process.readsWholeStore()) {
-                snapshots.send(message, source -> world.network().sendSnapshot(machine.id(), source));
+                // Each member gets both formats, as if servers that know only etcd's came and went.
+                var format = message.term() % 3 == 0 ? SnapshotFormat.DATABASE : SnapshotFormat.STORE_STREAM;
+                snapshots.send(message, format, source -> world.network().sendSnapshot(machine.id(), source));
             }
             return snapshot;
         });

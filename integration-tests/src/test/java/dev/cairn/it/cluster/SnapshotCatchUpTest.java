@@ -103,6 +103,9 @@ class SnapshotCatchUpTest {
                 watch.kill();
             }
             assertCaughtUp(cluster);
+            if (leader) {
+                assertThat(cluster.member(0).log()).contains(lagging ? "store_stream" : "\"format\":\"database");
+            }
         }
     }
 

@@ -15,6 +15,7 @@ import dev.cairn.peers.PeerNetwork;
 import dev.cairn.peers.PeerRoutes;
 import dev.cairn.peers.PeerTransport;
 import dev.cairn.peers.RaftHost;
+import dev.cairn.peers.SnapshotFormat;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.peers.SnapshotSource;
 import dev.cairn.proto.etcdserverpb.InternalRaftRequest;
@@ -176,6 +177,16 @@ final class RawMember implements RaftHost, Admission, AutoCloseable {
             @Override
             public Message message() {
                 return message.toBuilder().from(message.to()).to(message.from()).build();
+            }
+
+            @Override
+            public SnapshotFormat format() {
+                return SnapshotFormat.DATABASE;
+            }
+
+            @Override
+            public void refusedAsDamaged() {
+                // The release reports the failure.
             }
 
             @Override
@@ -387,6 +398,11 @@ final class RawMember implements RaftHost, Admission, AutoCloseable {
         } catch (RejectedExecutionException e) {
             troubles.add("report after the end");
         }
+    }
+
+    @Override
+    public boolean takesStoreStreams() {
+        return false;
     }
 
     @Override

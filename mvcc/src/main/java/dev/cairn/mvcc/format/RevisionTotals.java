@@ -3,6 +3,8 @@ package dev.cairn.mvcc.format;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
+import dev.cairn.mvcc.compression.Dictionary;
 import java.nio.ByteBuffer;
 
 /**
@@ -47,6 +49,26 @@ public final class RevisionTotals {
     void added(int recordBytes) {
         paddingBytes += txn.paddingBytes(Layout.REVISION_BYTES, recordBytes);
         anyCounted = true;
+    }
+
+    /** Appends a record of this length to {@code rev} and counts its padding. The caller fills the result. */
+    ByteBuffer append(Revision revision, int recordBytes) {
+        added(recordBytes);
+        return txn.append(Layout.REV, Layout.revisionKey(revision), recordBytes);
+    }
+
+    /**
+     * Appends a version whose key-value is in its stored form already.
+     *
+     * @param dictionary the one with which the key-value is compressed, if it is; it becomes the current one
+     */
+    public void appendStored(Version version, Dictionary dictionary) {
+        ByteBuffer stored = version.keyValue().asReadOnlyByteBuffer();
+        if (CompressedKeyValue.isCompressed(stored)) {
+            dictionaries.select(txn, dictionary);
+            dictionaries.added(stored);
+        }
+        RevisionRecord.encode(version, append(version.revision(), RevisionRecord.bytes(version)));
     }
 
     /** Stops counting a record that is about to be deleted or replaced. */

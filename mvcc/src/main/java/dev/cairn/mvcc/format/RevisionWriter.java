@@ -6,7 +6,7 @@ import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.compression.Compressor;
 import dev.cairn.mvcc.compression.Dictionary;
-import dev.cairn.mvcc.compression.DictionaryTrainer;
+import dev.cairn.mvcc.compression.SampledTraining;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -14,47 +14,32 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes records to the table {@code rev}, compresses their values, and trains dictionaries on them. Confined to the
  * writer of the backend.
- *
- * <p>Only values that compress are sampled, so encrypted ones cause no training. At first each of them is a sample.
- * After each training fewer are, down to one of {@value #SAMPLING_INTERVAL_MAX}: one training for about 700 MB. A
- * store that comes with a dictionary starts there.
  */
 public final class RevisionWriter implements AutoCloseable {
-    /** Odd, so that two kinds of values that alternate are both sampled. */
-    private static final int SAMPLING_GROWTH = 7;
-
-    private static final int SAMPLING_INTERVAL_MAX = SAMPLING_GROWTH * SAMPLING_GROWTH * SAMPLING_GROWTH;
 
     private final StoreFailure failure;
     private final boolean compresses;
-    private final boolean trains;
+
     private Compressor compressor = new Compressor(Dictionary.NONE);
-    private final DictionaryTrainer trainer;
-    private int samplingInterval = 1;
-    private long compressedValues;
+    private final SampledTraining training;
 
     /** A dictionary that the next batch stores and uses. */
     private @Nullable Dictionary pending;
 
     public RevisionWriter(StoreFailure failure, StoreOptions options) {
         this.compresses = options.compresses();
-        this.trains = options.trainsDictionaries();
-        this.trainer = new DictionaryTrainer(options.limits().dictionarySampleBytes());
+        this.training = new SampledTraining(options.limits().dictionarySampleBytes(), options.trainsDictionaries());
         this.failure = failure;
     }
 
     /** See {@link StoreOptions#trainsDictionaries}. */
     public boolean trains() {
-        return trains;
+        return training.isEnabled();
     }
 
     /** Trains a dictionary if there are enough samples. That takes a tenth of a second, so no request should wait. */
     public void trainIfDue() {
-        if (trainer.isFull()) {
-            pending = trainer.improve(compressor.dictionary());
-            trainer.clear();
-            samplingInterval = Math.min(SAMPLING_INTERVAL_MAX, samplingInterval * SAMPLING_GROWTH);
-        }
+        training.trainIfDue(compressor.dictionary()).ifPresent(best -> pending = best);
     }
 
     /** Starts the writes of one transaction. */
@@ -64,7 +49,7 @@ public final class RevisionWriter implements AutoCloseable {
         if (dictionaries.current() != Dictionary.NONE.id()
                 && dictionaries.current() != compressor.dictionary().id()) {
             // The store was opened or received with a dictionary. Training would slow a member that is catching up.
-            samplingInterval = SAMPLING_INTERVAL_MAX;
+            training.sampleRarely();
         }
         if (pending != null && !dictionaries.isFull()) {
             dictionaries.select(txn, pending);
@@ -77,8 +62,7 @@ public final class RevisionWriter implements AutoCloseable {
         RevisionTotals totals = new RevisionTotals(txn);
         DictionaryTable dictionaries = totals.dictionaries();
         dictionaries.select(txn, dictionary);
-        trainer.clear();
-        samplingInterval = 1;
+        training.restart();
         return begin(txn, totals);
     }
 
@@ -104,24 +88,17 @@ public final class RevisionWriter implements AutoCloseable {
 
         /** Writes a version that is newer than all stored ones. */
         public void append(Version version) {
-            byte[] key = Layout.revisionKey(version.revision());
             ByteBuffer compressed = compresses ? compressor.compress(version.keyValue()) : null;
             if (compressed == null) {
-                RevisionRecord.encode(version, append(key, RevisionRecord.bytes(version)));
+                RevisionRecord.encode(version, totals.append(version.revision(), RevisionRecord.bytes(version)));
                 return;
             }
             totals.dictionaries().added(compressed);
-            ByteBuffer to = append(key, RevisionRecord.headBytes(version) + compressed.remaining());
+            ByteBuffer to =
+                    totals.append(version.revision(), RevisionRecord.headBytes(version) + compressed.remaining());
             RevisionRecord.encodeHead(version, to);
             to.put(compressed);
-            if (trains && compressedValues++ % samplingInterval == 0) {
-                trainer.add(version.keyValue());
-            }
-        }
-
-        private ByteBuffer append(byte[] key, int recordBytes) {
-            totals.added(recordBytes);
-            return txn.append(Layout.REV, key, recordBytes);
+            training.offer(version.keyValue());
         }
 
         /** Writes an existing record again, with the current dictionary. */

@@ -4,11 +4,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.compression.CompressedKeyValue;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.KeyValueFields;
 import dev.cairn.mvcc.format.Layout;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key empty for the mark that {@code etcdutl snapshot restore --bump-revision} leaves: a revision at which
  *     nothing was written
- * @param keyValue exactly as stored in the bucket
+ * @param keyValue as in the bucket, or compressed
  */
 public record ImportedRevision(
         Revision revision,
@@ -31,6 +33,16 @@ public record ImportedRevision(
 
     /** Decodes a pair. Takes ownership of the arrays. */
     public static ImportedRevision decode(byte[] key, byte[] keyValue) throws InvalidContentException {
+        return decode(key, ByteBuffer.wrap(keyValue), keyValue);
+    }
+
+    /** As {@link #decode}, for a key-value as a store has it, which may be compressed. */
+    static ImportedRevision decodeStored(byte[] key, byte[] stored) throws InvalidContentException {
+        return decode(key, CompressedKeyValue.fields(ByteBuffer.wrap(stored)), stored);
+    }
+
+    private static ImportedRevision decode(byte[] key, ByteBuffer fields, byte[] keyValue)
+            throws InvalidContentException {
         EtcdRevision place = EtcdRevision.decode(PLACE, key);
         Revision revision = place.revision();
         if (revision.sub() > Integer.MAX_VALUE) {
@@ -40,15 +52,15 @@ public record ImportedRevision(
         if (keyValue.length == 0 && !place.tombstone()) {
             return new ImportedRevision(revision, false, ByteString.EMPTY, 0, 0, 0, value);
         }
-        return decode(key, revision, place.tombstone(), keyValue, value);
+        return decode(key, revision, place.tombstone(), fields, value);
     }
 
     private static ImportedRevision decode(
-            byte[] place, Revision revision, boolean tombstone, byte[] keyValue, ByteString value)
+            byte[] place, Revision revision, boolean tombstone, ByteBuffer encodedFields, ByteString value)
             throws InvalidContentException {
         KeyValueFields fields;
         try {
-            fields = KeyValueFields.decode(keyValue);
+            fields = KeyValueFields.decode(encodedFields);
         } catch (IOException e) {
             throw new InvalidContentException(place(place), "invalid key-value: " + e.getMessage(), e);
         }
@@ -56,7 +68,7 @@ public record ImportedRevision(
             throw invalid(place, "key-value has no key");
         }
         // The digest needs the key of a record as its first field.
-        if (keyValue[0] != KeyValueFields.KEY_TAG) {
+        if (encodedFields.get(0) != KeyValueFields.KEY_TAG) {
             throw invalid(place, "key-value does not begin with its key");
         }
         if (tombstone) {
@@ -74,10 +86,16 @@ public record ImportedRevision(
         return new ImportedRevision(revision, false, fields.key(), create, version, fields.lease(), value);
     }
 
+    /** The same revision with its key-value in compressed form. */
+    ImportedRevision compressedTo(ByteString compressed) {
+        return new ImportedRevision(revision, tombstone, key, create, version, lease, compressed);
+    }
+
     /** @param before the key's previous version; null when there is none */
     KeyState state(@Nullable KeyState before) {
         Revision id = before == null ? revision : before.id();
         int step = Layout.nextStep(before == null ? 0 : before.step());
+        ByteBuffer stored = keyValue.asReadOnlyByteBuffer();
         return tombstone
                 ? KeyState.tombstone(id, revision, step)
                 : new KeyState(
@@ -88,8 +106,8 @@ public record ImportedRevision(
                         create,
                         version,
                         lease,
-                        keyValue.size(),
-                        KeyState.checksumOf(keyValue.asReadOnlyByteBuffer()));
+                        CompressedKeyValue.length(stored),
+                        KeyState.checksumOf(stored));
     }
 
     public static String place(byte[] key) {

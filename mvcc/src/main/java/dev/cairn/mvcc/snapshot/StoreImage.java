@@ -7,16 +7,20 @@ import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
+import dev.cairn.mvcc.compression.Dictionary;
+import dev.cairn.mvcc.format.DictionaryTable;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionRecord;
 import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.view.CompactionPins;
+import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.StoreState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -34,7 +38,9 @@ public final class StoreImage implements AutoCloseable {
     private final List<Bucket> buckets;
     private final AppliedState applied;
     private final long lastRevision;
+    private final OptionalLong hash;
     private ByteBuffer decompressed = ByteBuffer.allocate(0);
+    private Dictionary dictionary = Dictionary.NONE;
     private Revision position = Revision.FIRST;
     private boolean finished;
 
@@ -57,13 +63,13 @@ public final class StoreImage implements AutoCloseable {
      */
     public record Bucket(String name, boolean revisions, List<Pair> pairs) {}
 
-    private StoreImage(
-            StoreState state, CompactionPins.Pin pin, List<Bucket> buckets, AppliedState applied, long lastRevision) {
-        this.applied = applied;
+    private StoreImage(StoreState state, CompactionPins.Pin pin, List<Bucket> buckets, ReadTxn txn) {
+        this.applied = StoreAtStart.applied(txn);
         this.state = state;
         this.pin = pin;
         this.buckets = buckets;
-        this.lastRevision = lastRevision;
+        this.lastRevision = newest(txn);
+        this.hash = ContentHash.recorded(txn);
     }
 
     /** Creates an image of the backend's current content. The caller has just flushed and holds the flusher's lock. */
@@ -81,7 +87,7 @@ public final class StoreImage implements AutoCloseable {
                     buckets.getLast().pairs().add(new Pair(key.asReadOnlyByteBuffer(), value.asReadOnlyByteBuffer()));
                 }
             });
-            return new StoreImage(state, pin, buckets, StoreAtStart.applied(view.txn()), newest(view.txn()));
+            return new StoreImage(state, pin, buckets, view.txn());
         } catch (RuntimeException e) {
             pin.close();
             throw e;
@@ -102,6 +108,11 @@ public final class StoreImage implements AutoCloseable {
     /** The newest revision in the image; 0 if nothing was ever written. */
     public long revision() {
         return lastRevision;
+    }
+
+    /** The {@link ContentHash} that the store has recorded for this content, if any. */
+    OptionalLong hash() {
+        return hash;
     }
 
     /** All buckets, in byte order of their names. */
@@ -132,6 +143,28 @@ public final class StoreImage implements AutoCloseable {
     /** As {@link #next}, but passes only the lengths, for which no value is decompressed. */
     public boolean nextLengths(Lengths lengths) {
         return visit((txn, key, stored) -> lengths.pair(key.length, CompressedKeyValue.length(stored)));
+    }
+
+    /** Receives a key-value as it is stored, and the dictionary that the last compressed one needs. */
+    interface StoredPairs {
+        void pair(byte[] key, ByteBuffer stored, Dictionary dictionary);
+    }
+
+    /**
+     * As {@link #next}, but passes the key-values as they are stored. Each compressed one is decompressed all the same,
+     * because only that finds a value that was damaged before its record got its checksum.
+     */
+    boolean nextStored(StoredPairs pairs) {
+        return visit((txn, key, stored) -> {
+            if (CompressedKeyValue.isCompressed(stored)) {
+                original(txn, stored);
+                long id = CompressedKeyValue.dictionary(stored);
+                if (id != dictionary.id()) {
+                    dictionary = DictionaryTable.load(txn, id, state.failure());
+                }
+            }
+            pairs.pair(key, stored, dictionary);
+        });
     }
 
     private ByteBuffer original(ReadTxn txn, ByteBuffer stored) {

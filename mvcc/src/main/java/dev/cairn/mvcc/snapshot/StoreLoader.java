@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.cairn.memory.MemoryCap;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.InvalidContentException;
-import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.StoreLimits;
 import dev.cairn.mvcc.StoreOptions;
@@ -14,24 +13,22 @@ import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.backend.TableRef;
 import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.mvcc.compression.Dictionary;
 import dev.cairn.mvcc.format.ChecksummedBackend;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.Layout;
-import dev.cairn.mvcc.format.RevisionWriter;
+import dev.cairn.mvcc.format.RevisionTotals;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.format.Version;
+import dev.cairn.mvcc.index.BufferedIndex;
 import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,73 +42,54 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Validation.</b> The content is not trusted. Anything that a store cannot contain is refused with its bucket and
  * key ({@link InvalidContentException}). The loader is then unusable.
  *
- * <p><b>Memory.</b> The loader holds one batch of revisions ({@code loadBatchBytes}, or one larger record) and the
- * newest versions of keys that were not written yet ({@code loadKeysBytes}). Keys come in any order, and each batch
- * of them would touch pages all over the table. Therefore they are collected over several batches, and then looked up
- * and written in table order.
+ * <p><b>Memory.</b> The loader holds one batch of revisions ({@code loadBatchBytes}, or one larger record), those that
+ * are being compressed ({@link ParallelCompression}), and the changes of the index that are not written yet
+ * ({@link BufferedIndex}).
  *
  * <p><b>Crash.</b> Nothing is durable before {@link #finish} returns. Files left by a crash before that must be
  * deleted.
  */
-public final class StoreLoader implements AutoCloseable {
-    /** Estimated memory overhead of a revision besides its bytes. Deliberately high, like the following values. */
+public final class StoreLoader implements StoreStreamReader.Visitor, AutoCloseable {
+    /** Estimated memory overhead of a revision besides its bytes. Deliberately high. */
     private static final int REVISION_OVERHEAD_BYTES = 300;
 
-    private static final int KEY_OVERHEAD_BYTES = 250;
-    private static final int SUPERSEDED_BYTES = 64;
-
-    private final Backend backend;
+    private final BufferedIndex backend;
     private final StoreLimits limits;
-    private final RevisionWriter writer;
-    private final long keysBytesMax;
+    private final boolean compresses;
+    private final ParallelCompression compression;
 
-    private final List<ImportedRevision> batch = new ArrayList<>();
+    private final List<Stored> batch = new ArrayList<>();
     private final List<Row> pairs = new ArrayList<>();
     private long batchBytes;
 
-    /** The changes that are not written to {@code idx} and {@code hist} yet. */
-    private final Map<ByteString, Slot> slots = new HashMap<>();
-
-    private final List<byte[]> superseded = new ArrayList<>();
-    private long slotBytes;
-    private boolean hasWrittenKeys;
     private Revision last = new Revision(-1, 0);
     private long revisions;
     private long keys;
+    private long hash;
     private boolean closed;
 
     /** The latest mark of a revision that has no changes. The first mark provides the id for all of them. */
     private @Nullable KeyState mark;
 
+    private record Stored(ImportedRevision revision, Dictionary dictionary) {}
+
     private record Row(Table table, ByteString key, ByteString value) {}
 
-    /** The newest version of a key that has changed since keys were last written. */
-    private static final class Slot {
-        static final Comparator<Slot> BY_KEY = (x, y) -> KeyRange.KEY_ORDER.compare(x.key, y.key);
-
-        final ByteString key;
-
-        @Nullable
-        KeyState newest;
-
-        Slot(ByteString key) {
-            this.key = key;
-        }
-    }
-
-    private StoreLoader(Backend backend, RevisionWriter writer, StoreOptions options) {
+    private StoreLoader(Backend backend, StoreOptions options) {
         this.limits = options.limits();
-        this.keysBytesMax = Math.min(
+
+        long indexBytes = Math.min(
                 limits.loadKeysBytes(),
                 MemoryCap.LOADED_KEYS.of(options.memory().heapBytes()));
-        this.backend = backend;
-        this.writer = writer;
+        this.backend = BufferedIndex.open(backend, options.withIndexBytesMax(indexBytes));
+        this.compresses = options.compresses();
+        this.compression = new ParallelCompression(options, this::add);
     }
 
     /**
      * Opens an empty store for loading.
      *
-     * @param options the location of the new store, its heap and limits, and whether it compresses; others are ignored
+     * @param options the location of the new store, its heap and limits, and how it compresses; others are ignored
      * @throws IllegalStateException when the store is not empty
      * @throws BackendException when the storage cannot be opened
      */
@@ -121,7 +99,7 @@ public final class StoreLoader implements AutoCloseable {
                 ChecksummedBackend.forLoading(options.backend().openForLoading(Layout.TABLES), Layout.TABLES, failure);
         try {
             checkEmpty(backend);
-            return new StoreLoader(backend, new RevisionWriter(failure, options), options);
+            return new StoreLoader(backend, options);
         } catch (RuntimeException e) {
             backend.close();
             throw e;
@@ -148,6 +126,7 @@ public final class StoreLoader implements AutoCloseable {
      *
      * @throws InvalidContentException when a store cannot contain the pair
      */
+    @Override
     public void pair(Table table, byte[] key, byte[] value) throws InvalidContentException {
         if (key.length == 0) {
             throw new InvalidContentException("bucket " + table.bucket(), "empty key");
@@ -191,15 +170,36 @@ public final class StoreLoader implements AutoCloseable {
      *     the previous one
      */
     public void revision(byte[] key, byte[] keyValue) throws InvalidContentException {
-        ImportedRevision loaded = ImportedRevision.decode(key, keyValue);
+        ImportedRevision loaded = next(key, ImportedRevision.decode(key, keyValue));
+        if (compresses) {
+            compression.add(loaded);
+        } else {
+            add(loaded, Dictionary.NONE);
+        }
+    }
+
+    /**
+     * As {@link #revision}, for a key-value as another store has it. It is stored unchanged. One load uses only one of
+     * the two methods.
+     */
+    @Override
+    public void storedRevision(byte[] key, byte[] stored, Dictionary dictionary) throws InvalidContentException {
+        add(next(key, ImportedRevision.decodeStored(key, stored)), dictionary);
+    }
+
+    private ImportedRevision next(byte[] key, ImportedRevision loaded) throws InvalidContentException {
         if (loaded.revision().compareTo(last) <= 0) {
             throw new InvalidContentException(
                     ImportedRevision.place(key), "revision " + loaded.revision() + " follows revision " + last);
         }
         last = loaded.revision();
         revisions++;
-        batch.add(loaded);
-        grow(2L * keyValue.length);
+        return loaded;
+    }
+
+    private void add(ImportedRevision revision, Dictionary dictionary) {
+        batch.add(new Stored(revision, dictionary));
+        grow(2L * revision.keyValue().size());
     }
 
     private void grow(long bytes) {
@@ -214,24 +214,9 @@ public final class StoreLoader implements AutoCloseable {
             for (Row row : pairs) {
                 SmallTables.write(txn, SmallTables.stored(row.table()), row.key(), row.value());
             }
-            lookUp(txn);
-            writer.trainIfDue();
-            RevisionWriter.Batch records = writer.begin(txn);
-            for (ImportedRevision each : batch) {
-                Slot slot = slots.get(each.key());
-                KeyState before = slot == null ? mark : slot.newest;
-                KeyState state = each.state(before);
-                write(records, each, state, before);
-                if (slot == null) {
-                    mark = state;
-                } else {
-                    slot.newest = state;
-                }
-            }
-            records.finish();
-            if (slotBytes >= keysBytesMax) {
-                writeKeys(txn);
-            }
+            RevisionTotals records = new RevisionTotals(txn);
+            batch.forEach(stored -> write(txn, records, stored));
+            records.write();
             txn.commit();
         }
         batch.clear();
@@ -239,69 +224,30 @@ public final class StoreLoader implements AutoCloseable {
         batchBytes = 0;
     }
 
-    /** Creates slots for the keys of the batch. */
-    private void lookUp(WriteTxn txn) {
-        List<Slot> fresh = new ArrayList<>();
-        for (ImportedRevision each : batch) {
-            if (!each.key().isEmpty() && !slots.containsKey(each.key())) {
-                Slot slot = new Slot(each.key());
-                slots.put(each.key(), slot);
-                slotBytes += each.key().size() + KEY_OVERHEAD_BYTES;
-                fresh.add(slot);
-            }
-        }
-        if (!hasWrittenKeys) {
-            return;
-        }
-        fresh.sort(Slot.BY_KEY);
-        for (Slot slot : fresh) {
-            ByteBuffer entry = ReadView.IDX.get(txn, slot.key);
-            slot.newest = entry == null ? null : KeyState.decode(entry);
-        }
-    }
-
-    private void writeKeys(WriteTxn txn) {
-        List<Slot> sorted = new ArrayList<>(slots.values());
-        sorted.sort(Slot.BY_KEY);
-        for (Slot slot : sorted) {
-            KeyState newest = slot.newest;
-            if (newest != null) {
-                newest.encode(ReadView.IDX.reserve(txn, slot.key, newest.bytes()));
-            }
-        }
-        superseded.sort(Arrays::compareUnsigned);
-        for (byte[] entry : superseded) {
-            byte[] histKey = Arrays.copyOf(entry, Layout.HIST_KEY_BYTES);
-            txn.reserve(Layout.HIST, histKey, 1).put(entry[Layout.HIST_KEY_BYTES]);
-        }
-        hasWrittenKeys = true;
-        slots.clear();
-        superseded.clear();
-        slotBytes = 0;
-    }
-
-    private void write(RevisionWriter.Batch records, ImportedRevision each, KeyState state, @Nullable KeyState before) {
-        boolean lived = before != null && !before.tombstone();
-        Version version = new Version(
-                each.key(),
-                state,
-                each.keyValue(),
-                before == null ? null : before.revision(),
-                before != null && before.tombstone(),
-                null);
-        records.append(version);
+    private void write(WriteTxn txn, RevisionTotals records, Stored stored) {
+        ImportedRevision each = stored.revision();
+        KeyState before = each.key().isEmpty() ? mark : newest(txn, each.key());
+        KeyState state = each.state(before);
+        Revision previous = before == null ? null : before.revision();
+        boolean wasDeleted = before != null && before.tombstone();
+        records.appendStored(
+                new Version(each.key(), state, each.keyValue(), previous, wasDeleted, null), stored.dictionary());
         if (each.key().isEmpty()) {
+            mark = state;
             return;
         }
-        if (before != null && Layout.isAfterMilestone(state.step())) {
-            byte[] entry = Arrays.copyOf(Layout.histKey(state.id(), before.revision()), Layout.HIST_KEY_BYTES + 1);
-            entry[Layout.HIST_KEY_BYTES] = (byte) (before.tombstone() ? 1 : 0);
-            superseded.add(entry);
-            slotBytes += SUPERSEDED_BYTES;
+        state.encode(ReadView.IDX.reserve(txn, each.key(), state.bytes()));
+        if (previous != null && Layout.isAfterMilestone(state.step())) {
+            txn.reserve(Layout.HIST, Layout.histKey(state.id(), previous), 1).put((byte) (wasDeleted ? 1 : 0));
         }
-        if (lived != !state.tombstone()) {
-            keys += lived ? -1 : 1;
-        }
+        boolean lived = before != null && !wasDeleted;
+        keys += (state.tombstone() ? 0 : 1) - (lived ? 1 : 0);
+        hash += ContentHash.ofKey(txn, state) - ContentHash.ofKey(txn, before);
+    }
+
+    private static @Nullable KeyState newest(ReadTxn txn, ByteString key) {
+        ByteBuffer entry = ReadView.IDX.get(txn, key);
+        return entry == null ? null : KeyState.decode(entry);
     }
 
     /**
@@ -311,11 +257,13 @@ public final class StoreLoader implements AutoCloseable {
      * @throws InvalidContentException when the content does not name that log entry
      */
     public AppliedState finish() throws InvalidContentException {
+        compression.drain();
         writeBatch();
+        backend.writeAll();
         try (WriteTxn txn = backend.write()) {
-            writeKeys(txn);
             txn.put(Layout.STORE, Layout.STORE_KEYS, Layout.longBytes(keys));
-            ContentHash.record(txn, ContentHash.compute(txn));
+            hash += ContentHash.ofTables(txn);
+            ContentHash.record(txn, hash);
             txn.put(Layout.STORE, Layout.STORE_FORMAT, Layout.longBytes(Layout.FORMAT));
             txn.commit();
         }
@@ -331,12 +279,17 @@ public final class StoreLoader implements AutoCloseable {
         return recovered.applied();
     }
 
+    /** The {@link ContentHash} of the store. Only after {@link #finish}. */
+    public long hash() {
+        return hash;
+    }
+
     /** Closes the storage. Its content is unusable unless {@link #finish} has returned. */
     @Override
     public void close() {
         if (!closed) {
             closed = true;
-            writer.close();
+            compression.close();
             backend.close();
         }
     }

@@ -119,7 +119,12 @@ public final class ContentHash {
                 hash += ofKey(txn, KeyState.decode(scan.value()));
             }
         }
-        return hash + TABLES.stream().mapToLong(table -> ofTable(txn, table)).sum();
+        return hash + ofTables(txn);
+    }
+
+    /** The sum of the terms of all small tables. */
+    public static long ofTables(ReadTxn txn) {
+        return TABLES.stream().mapToLong(table -> ofTable(txn, table)).sum();
     }
 
     /** The sum of the terms of one of the {@link #TABLES}. */

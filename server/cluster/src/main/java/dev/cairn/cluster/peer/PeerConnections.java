@@ -151,7 +151,7 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
         List<Message> plain = new ArrayList<>(all.size());
         for (Message message : all) {
             if (message.type() == MessageType.SNAP) {
-                snapshots.outgoing().send(message, this::sendSnapshot);
+                snapshots.outgoing().send(message, transport.snapshotFormat(message.to()), this::sendSnapshot);
             } else {
                 plain.add(message);
             }
@@ -262,6 +262,11 @@ public final class PeerConnections implements MemberEnvironment.Peers, AutoClose
             } else {
                 inbox.snapshotLost(id);
             }
+        }
+
+        @Override
+        public boolean takesStoreStreams() {
+            return snapshots.incoming().takesStoreStreams();
         }
 
         @Override

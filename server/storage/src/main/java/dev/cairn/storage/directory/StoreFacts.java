@@ -8,6 +8,7 @@ import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.install.DatabaseSummary;
 import dev.cairn.storage.install.StoreRecovery;
+import dev.cairn.storage.install.StreamFile;
 import dev.cairn.wal.SnapStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ public record StoreFacts(Path place, boolean isDatabase, Cluster.View members, l
             return own;
         }
         // The member has recorded a snapshot from its leader, and ended before that had replaced its data.
-        StoreFacts newer = ofDatabase(received);
+        StoreFacts newer = StreamFile.isOne(received) ? ofStream(received, start) : ofDatabase(received);
         return newer.index == start.index() ? newer : own;
     }
 
@@ -47,6 +48,13 @@ public record StoreFacts(Path place, boolean isDatabase, Cluster.View members, l
         try (MvccStore store = MvccStore.open(StoreOptions.lmdb(lmdb, 0))) {
             return of(lmdb, store);
         }
+    }
+
+    /** The member has compared the stream with this snapshot before it gave the file its name. */
+    private static StoreFacts ofStream(Path file, SnapshotMetadata snapshot) throws IOException {
+        Cluster.View members =
+                new Cluster(new MemberIdentity(0, 0), StreamFile.read(file).tables()).view();
+        return new StoreFacts(file, false, members, snapshot.index(), snapshot.term());
     }
 
     private static StoreFacts ofDatabase(Path database) throws IOException {

@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,10 +45,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class DatabaseImport {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseImport.class);
-    private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-    /** How many revisions to import between two checks of the clock. */
-    private static final int REVISIONS_BETWEEN_CHECKS = 8192;
 
     private static final String KEY_BUCKET = "key";
     private static final byte[] TERM = "term".getBytes(US_ASCII);
@@ -62,13 +57,13 @@ public final class DatabaseImport {
     private final Path database;
     private final BoltFile file;
     private final StoreLoader loader;
-    private final long begunNanos = System.nanoTime();
-    private long nextProgressNanos = begunNanos + PROGRESS_NANOS;
+    private final ImportProgress progress;
 
     private DatabaseImport(Path database, BoltFile file, StoreLoader loader) {
         this.database = database;
         this.file = file;
         this.loader = loader;
+        this.progress = new ImportProgress(database, file.sizeBytes(), loader);
     }
 
     /** Imports a database that has no log, with the members of its buckets. */
@@ -76,8 +71,11 @@ public final class DatabaseImport {
         return run(database, into, new Snapshot(ByteString.EMPTY, SnapshotMetadata.EMPTY));
     }
 
-    /** Imports the database that a leader has sent with this snapshot. */
+    /** Imports what a leader has sent with this snapshot: a database, or a store stream. */
     static AppliedState run(Path database, StoreOptions into, Snapshot snapshot) throws IOException {
+        if (StreamFile.isOne(database)) {
+            return StreamImport.run(database, into);
+        }
         DatabaseSummary stored = DatabaseSummary.read(database);
         return run(database, into, EtcdMembership.resolve(stored.cluster(), snapshot), stored.term());
     }
@@ -128,19 +126,10 @@ public final class DatabaseImport {
         each(file.root().bucket(KEY_BUCKET), (key, value) -> {
             reserve.take(value.length);
             loader.revision(key, value);
-            if (loader.revisions() % REVISIONS_BETWEEN_CHECKS == 0) {
-                logProgress();
-            }
+            progress.read((long) key.length + value.length);
         });
         AppliedState applied = loader.finish();
-        LOG.atInfo()
-                .setMessage("imported database")
-                .addKeyValue("path", database)
-                .addKeyValue("size-bytes", file.sizeBytes())
-                .addKeyValue("revisions", loader.revisions())
-                .addKeyValue("consistent-index", applied.index())
-                .addKeyValue("took", TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos) + "ms")
-                .log();
+        progress.done(applied.index());
         return applied;
     }
 
@@ -207,20 +196,6 @@ public final class DatabaseImport {
                 throw new IOException(database + " has nested bucket '" + new String(cursor.key(), UTF_8) + "'");
             }
             taker.take(cursor.key(), cursor.value());
-        }
-    }
-
-    private void logProgress() {
-        long now = System.nanoTime();
-        if (now - nextProgressNanos >= 0) {
-            nextProgressNanos = now + PROGRESS_NANOS;
-            LOG.atInfo()
-                    .setMessage("importing database")
-                    .addKeyValue("path", database)
-                    .addKeyValue("size-bytes", file.sizeBytes())
-                    .addKeyValue("revisions", loader.revisions())
-                    .addKeyValue("took", TimeUnit.NANOSECONDS.toMillis(now - begunNanos) + "ms")
-                    .log();
         }
     }
 }

@@ -6,40 +6,23 @@ import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.Tables;
-import dev.cairn.mvcc.format.EtcdRevision;
-import dev.cairn.mvcc.format.KeyValueFields;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.HashSet;
-import java.util.Set;
+import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The tables of a database of etcd, read-only. Confined to one thread. */
 public record DatabaseTables(BoltFile file) implements Tables {
-    /** The newest revision, and the number of keys that exist at it. */
-    public record Keys(long revision, long count) {}
-
-    /** Reads all revisions. Holds the keys in memory, as an etcd that opens the file does. */
-    public Keys countKeys() throws IOException {
-        Set<ByteString> living = new HashSet<>();
-        // A compaction may have removed the newest revisions, if they were deletions.
-        ByteString compacted = get(Table.META, ByteString.copyFromUtf8("finishedCompactRev"));
-        long revision = compacted == null ? 1 : EtcdRevision.decodeCompaction("bucket meta", compacted.toByteArray());
+    /** Reads all revisions. */
+    public KeyCount countKeys() throws IOException {
+        KeyCount keys = new KeyCount();
         BoltBucket bucket = file.root().bucket("key");
         BoltCursor pairs = bucket == null ? null : bucket.cursor();
         while (pairs != null && pairs.next()) {
-            EtcdRevision written = EtcdRevision.decode("bucket key", pairs.key());
-            revision = Math.max(revision, written.main());
-            ByteString key = KeyValueFields.decode(pairs.value()).key();
-            if (written.tombstone()) {
-                living.remove(key);
-            } else if (!key.isEmpty()) {
-                // A copy, so that the value is not kept with it.
-                living.add(ByteString.copyFrom(key.asReadOnlyByteBuffer()));
-            }
+            keys.add(pairs.key(), ByteBuffer.wrap(pairs.value()));
         }
-        return new Keys(revision, living.size());
+        return keys;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.cairn.storage.install;
 
+import com.google.common.base.Suppliers;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cairn.auth.AuthStore;
 import dev.cairn.auth.UserTokens;
@@ -18,6 +19,7 @@ import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Tables;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
+import dev.cairn.mvcc.snapshot.StoreStream;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.Snapshot;
@@ -38,6 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,7 +55,8 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. {@link #receive} and its sinks block and run on the transport's executor; {@link #take} runs on the
  * apply loop.
  *
- * <p><b>Bounds.</b> One import at a time; senders of further databases wait. At most {@link #PREPARED_MAX} stores wait
+ * <p><b>Bounds.</b> The store stream that has begun last is imported while it arrives. Everything else is imported from
+ * its file, one at a time, while its sender waits. At most {@link #PREPARED_MAX} stores wait
  * until the core has accepted their message. Beyond that the oldest is deleted, and is imported again from its file if
  * it is needed after all.
  */
@@ -77,6 +81,13 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
 
     private final Executor removing;
 
+    /** Asked only when there is a peer, because the answer loads a native library. */
+    private final BooleanSupplier takesStoreStreams;
+
+    /** The one store that may be unfinished while its stream arrives. */
+    @GuardedBy("prepared")
+    private @Nullable ArrivingStore arriving;
+
     /** By index. */
     @GuardedBy("prepared")
     private final NavigableMap<Long, Prepared> prepared = new TreeMap<>();
@@ -90,16 +101,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
     private record Prepared(StoreReplacement store, Path directory) {
         void remove() {
             store.close();
-            try {
-                StagingStores.remove(directory);
-            } catch (IOException e) {
-                // The next start removes the directory.
-                LOG.atWarn()
-                        .setMessage("failed to remove unused store")
-                        .addKeyValue("path", directory)
-                        .setCause(e)
-                        .log();
-            }
+            StagingStores.removeUnused(directory);
         }
     }
 
@@ -121,8 +123,15 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         this.identity = identity;
         this.files = files;
         this.snap = snap;
-        this.staging = new StagingStores(lmdb, stores);
+        // The member serves meanwhile, so an import leaves it a core.
+        this.staging = new StagingStores(lmdb, stores.andThen(all -> all.withImportThreads(all.importThreads() - 1)));
+        this.takesStoreStreams = Suppliers.memoize(() -> StreamImport.isPossible(stores.apply(lmdb)))::get;
         this.listener = listener;
+    }
+
+    /** Whether {@link #receive} also takes a {@link StoreStream}. */
+    public boolean takesStoreStreams() {
+        return takesStoreStreams.getAsBoolean();
     }
 
     /** Starts to receive a database. */
@@ -155,6 +164,8 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         private final FileChannel channel;
         private final DiskReserve reserve = DiskReserve.before(snap, 0);
         private final long begunNanos = System.nanoTime();
+        private boolean begun;
+        private @Nullable ArrivingStore store;
 
         Sink(Snapshot snapshot) throws IOException {
             this.snapshot = snapshot;
@@ -170,9 +181,17 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         @Override
         public void write(ByteBuffer bytes) throws IOException {
             try {
+                if (!begun && StoreStream.isAtStart(bytes)) {
+                    store = new ArrivingStore(temporary, staging);
+                    replaceArriving(store);
+                }
+                begun = true;
                 reserve.take(bytes.remaining());
-                RegularFiles.writeFully(channel, bytes);
-            } catch (IOException e) {
+                RegularFiles.writeFully(channel, bytes.duplicate());
+                if (store != null) {
+                    store.write(bytes);
+                }
+            } catch (IOException | RuntimeException e) {
                 failed(e);
                 throw e;
             }
@@ -187,7 +206,8 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
                 channel.close();
                 // The file gets its final name only after the checks, because the log may already refer to an earlier
                 // transfer of the same snapshot.
-                Prepared fresh = prepare(temporary, snapshot);
+                Path built = store == null ? null : store.finish();
+                Prepared fresh = open(built == null ? imported(temporary, snapshot) : built, temporary, snapshot);
                 try {
                     Files.move(
                             temporary, files.databaseFile(snapshot.metadata().index()), StandardCopyOption.ATOMIC_MOVE);
@@ -210,6 +230,9 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
 
         @Override
         public void abort() {
+            if (store != null) {
+                store.discard();
+            }
             try {
                 channel.close();
                 Files.deleteIfExists(temporary);
@@ -223,29 +246,56 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         }
     }
 
-    /** Imports the database of a snapshot into a new store. */
-    private Prepared prepare(Path database, Snapshot snapshot) throws IOException {
+    /** A sender that has stalled must not keep the next one from this place. */
+    private void replaceArriving(ArrivingStore next) {
+        ArrivingStore superfluous;
+        synchronized (prepared) {
+            superfluous = closed ? next : arriving;
+            arriving = next;
+        }
+        if (superfluous != null) {
+            superfluous.discard();
+        }
+    }
+
+    /** Imports the file of a snapshot, and returns the directory of the new store. */
+    private Path imported(Path database, Snapshot snapshot) throws IOException {
         synchronized (importing) {
             Path directory = staging.create();
-            StoreReplacement store = null;
-            boolean intact = false;
             try {
                 DatabaseImport.run(database, staging.options(directory), snapshot);
-                store = StoreReplacement.open(staging.options(directory));
-                check(database, store, snapshot.metadata());
-                intact = true;
-                return new Prepared(store, directory);
-            } catch (IllegalStateException | IllegalArgumentException | UncheckedIOException e) {
-                throw new IOException("invalid database " + database + ": " + e.getMessage(), e);
-            } finally {
-                if (!intact) {
-                    if (store != null) {
-                        store.close();
-                    }
-                    StagingStores.remove(directory);
-                }
+                return directory;
+            } catch (IOException | RuntimeException e) {
+                StagingStores.removeUnused(directory);
+                throw asInvalid(database, e);
             }
         }
+    }
+
+    /** Opens and checks a new store. Deletes it if that fails. */
+    private Prepared open(Path directory, Path database, Snapshot snapshot) throws IOException {
+        StoreReplacement store = null;
+        try {
+            store = StoreReplacement.open(staging.options(directory));
+            check(database, store, snapshot.metadata());
+            return new Prepared(store, directory);
+        } catch (IOException | RuntimeException e) {
+            if (store != null) {
+                store.close();
+            }
+            StagingStores.removeUnused(directory);
+            throw asInvalid(database, e);
+        }
+    }
+
+    /** The parts of a member refuse invalid rows with unchecked exceptions. Other unchecked ones are thrown. */
+    private static IOException asInvalid(Path database, Exception failure) {
+        return switch (failure) {
+            case IOException checked -> checked;
+            case IllegalStateException _, IllegalArgumentException _, UncheckedIOException _ ->
+                new IOException("invalid database " + database + ": " + failure.getMessage(), failure);
+            default -> throw (RuntimeException) failure;
+        };
     }
 
     /** Checks that all parts can be restored from the store, so that nothing fails once it is in use. */
@@ -304,7 +354,9 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
         }
         superfluous.forEach(Prepared::remove);
         if (found == null) {
-            found = prepare(files.databaseFile(metadata.index()), files.load(metadata));
+            Path database = files.databaseFile(metadata.index());
+            Snapshot snapshot = files.load(metadata);
+            found = open(imported(database, snapshot), database, snapshot);
         }
         return found.store();
     }
@@ -350,12 +402,17 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
     @Override
     public void close() {
         List<Prepared> left;
+        ArrivingStore unfinished;
         synchronized (prepared) {
             closed = true;
+            unfinished = arriving;
             left = List.copyOf(prepared.values());
             prepared.clear();
             updateLeastPrepared();
         }
         left.forEach(Prepared::remove);
+        if (unfinished != null) {
+            unfinished.discard();
+        }
     }
 }

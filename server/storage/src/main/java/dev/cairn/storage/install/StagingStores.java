@@ -10,6 +10,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The directories in which new stores are built: {@code member/lmdb/lmdb.<n>.tmp}. From there a rename can replace the
@@ -17,6 +19,7 @@ import java.util.stream.Stream;
  * are removed. Thread-safe.
  */
 final class StagingStores {
+    private static final Logger LOG = LoggerFactory.getLogger(StagingStores.class);
     private static final String PREFIX = "lmdb.";
     private static final String SUFFIX = ".tmp";
     static final String DATA_FILE = "data.mdb";
@@ -74,6 +77,19 @@ final class StagingStores {
             return;
         }
         Files.deleteIfExists(directory);
+    }
+
+    /** As {@link #remove}, but leaves a directory that cannot be removed to the next start. */
+    static void removeUnused(Path directory) {
+        try {
+            remove(directory);
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .setMessage("failed to remove unused store")
+                    .addKeyValue("path", directory)
+                    .setCause(e)
+                    .log();
+        }
     }
 
     /**

@@ -11,6 +11,7 @@ import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.peers.SnapshotSink;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.scrub.LastRun;
 import dev.cairn.wal.SnapStore;
@@ -196,7 +197,9 @@ public final class StoreRecovery {
             install(database, snapshot.index(), into -> DatabaseImport.run(database, into, files.load(snapshot)));
         } catch (IOException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
-            if (cause instanceof BoltException || cause instanceof InvalidContentException) {
+            if (cause instanceof BoltException
+                    || cause instanceof InvalidContentException
+                    || cause instanceof SnapshotSink.DamagedContentException) {
                 throw new StopException(new StopReason.Checksum(GoErrors.text(e)));
             }
             throw e;

@@ -28,6 +28,8 @@ import dev.cairn.storage.directory.Misfit;
 import dev.cairn.storage.directory.StoppedMember;
 import dev.cairn.storage.directory.StoreFacts;
 import dev.cairn.storage.install.DatabaseTables;
+import dev.cairn.storage.install.KeyCount;
+import dev.cairn.storage.install.StreamFile;
 import dev.cairn.storage.quorum.Survivor.Content;
 import dev.cairn.storage.quorum.Survivor.Log;
 import dev.cairn.storage.quorum.Survivor.Position;
@@ -72,7 +74,7 @@ public final class DirectoryInspection {
                     && store != null
                     && store.index() != content.applied().index()) {
                 // The member ended while it replaced its store by a snapshot from the leader.
-                content = database(store.place());
+                content = store.isDatabase() ? database(store.place()) : stream(store);
             }
             log = log(start, content == null ? null : store);
             if (log != null && content != null && !member.hasStore()) {
@@ -112,9 +114,20 @@ public final class DirectoryInspection {
         }
         try (BoltFile database = BoltFile.open(file)) {
             DatabaseTables tables = new DatabaseTables(database);
-            DatabaseTables.Keys keys = tables.countKeys();
-            return content(applied.get(), keys.revision(), keys.count(), tables, file);
+            KeyCount keys = tables.countKeys();
+            return content(applied.get(), keys.revision(tables), keys.count(), tables, file);
         }
+    }
+
+    private static Content stream(StoreFacts facts) throws IOException {
+        StreamFile stream = StreamFile.read(facts.place());
+        AppliedState applied = new AppliedState(facts.index(), facts.term(), ByteString.EMPTY);
+        return content(
+                applied,
+                stream.keys().revision(stream.tables()),
+                stream.keys().count(),
+                stream.tables(),
+                facts.place());
     }
 
     private static Content content(

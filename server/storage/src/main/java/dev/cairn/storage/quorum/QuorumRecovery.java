@@ -155,7 +155,10 @@ public final class QuorumRecovery {
         if (database == null) {
             Files.copy(member.lmdb().resolve("data.mdb"), lmdb.resolve("data.mdb"));
         } else {
-            DatabaseImport.run(database, StoreOptions.lmdb(lmdb, 0));
+            DatabaseImport.run(
+                    database,
+                    StoreOptions.lmdb(lmdb, 0)
+                            .withImportThreads(Runtime.getRuntime().availableProcessors()));
         }
         return MvccStore.open(StoreOptions.lmdb(lmdb, 0));
     }

@@ -18,7 +18,9 @@ public record DiskStorage(ServerConfig config) implements Storage {
 
     @Override
     public StoreOptions replacement(Path directory) {
-        return StoreOptions.lmdb(directory, quotaBytes()).withHeapBytes(config.heapBytes());
+        return StoreOptions.lmdb(directory, quotaBytes())
+                .withHeapBytes(config.heapBytes())
+                .withImportThreads(Runtime.getRuntime().availableProcessors());
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * A snapshot file, or the database of a stopped etcd. Confined to one thread.
@@ -29,7 +30,7 @@ import java.util.List;
  */
 public final class DatabaseFile implements TableSource, AutoCloseable {
     /** The largest value of a pair, which is far more than etcd accepts in a request. */
-    static final int PAIR_BYTES_MAX = (int) Math.min(
+    public static final int PAIR_BYTES_MAX = (int) Math.min(
             BoltFile.VALUE_BYTES_MAX,
             MemoryCap.LOADED_VALUE.of(Runtime.getRuntime().maxMemory()));
 
@@ -162,6 +163,10 @@ public final class DatabaseFile implements TableSource, AutoCloseable {
             throw new IOException(path + " has storage version " + version + ", which is newer than this release's "
                     + ServerVersion.current());
         }
+    }
+
+    BoltBucket revisions() throws IOException {
+        return Objects.requireNonNull(file.root().bucket("key"));
     }
 
     /** The length of the pages, without the checksum. */

@@ -11,7 +11,6 @@ import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.KeyValueFields;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -58,7 +57,7 @@ public final class DatabaseHash {
         BoltBucket keys = bucket("key");
         BoltBucket meta = bucket("meta");
         long compacted = Math.max(compaction(meta, "finishedCompactRev"), compaction(meta, "scheduledCompactRev"));
-        long current = Math.max(Math.max(newest(keys), compacted), 1);
+        long current = Math.max(Math.max(NewestRevision.of(keys).revision(), compacted), 1);
         if (wanted > current) {
             throw new KvException(KvException.Reason.FUTURE_REVISION);
         }
@@ -99,27 +98,6 @@ public final class DatabaseHash {
     private long compaction(BoltBucket meta, String name) throws IOException {
         byte[] value = meta.get(name.getBytes(US_ASCII));
         return value == null ? -1 : EtcdRevision.decodeCompaction(path + ": " + name, value);
-    }
-
-    private long newest(BoltBucket keys) throws IOException {
-        long newest = 0;
-        // A binary search for the newest revision: a seek fails when there is no revision at or after the given one.
-        long low = 0;
-        long high = Long.MAX_VALUE;
-        while (low <= high) {
-            long middle = low + (high - low) / 2;
-            BoltCursor cursor = keys.cursor();
-            if (cursor.seek(ByteBuffer.allocate(Long.BYTES).putLong(middle).array())) {
-                newest = revision(cursor.key()).main();
-                if (newest == Long.MAX_VALUE) {
-                    break;
-                }
-                low = newest + 1;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return newest;
     }
 
     private void forEachRevision(BoltBucket keys, long revision, String step, Pairs pairs) throws IOException {

@@ -1,11 +1,13 @@
 package dev.cairn.storage.snapshot;
 
 import dev.cairn.bbolt.BoltFormat;
-import dev.cairn.bbolt.BoltPlan;
 import dev.cairn.bbolt.BoltWriter;
 import dev.cairn.files.RegularFiles;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -16,44 +18,26 @@ import java.nio.file.StandardOpenOption;
  * one pair that is longer than a page.
  */
 public final class DatabaseWriter {
+    private static final int BUFFER_BYTES = 256 << 10;
+
     private DatabaseWriter() {}
 
     /**
-     * Reads the content twice and writes it durably.
+     * Writes the content durably.
      *
      * @param file must not exist
      * @return the length of the file
-     * @throws IOException also when the second pass returns other content than the first
      */
     public static long write(TableSource content, Path file, WorkProgress progress) throws IOException {
-        BoltPlan plan = new BoltPlan(BoltFormat.DEFAULT_PAGE_BYTES);
-        content.visit(new Measured("measuring", content.bytes(), progress) {
-            @Override
-            void begin(byte[] name) {
-                plan.bucket(name.length);
-            }
 
-            @Override
-            void take(byte[] key, byte[] value) {
-                plan.pair(key.length, value.length);
-            }
-        });
-        plan.finish();
         try (FileChannel channel =
                 RegularFiles.openPrivate(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            BoltWriter writer = new BoltWriter(channel, plan);
-            content.visit(new Measured("writing", content.bytes(), progress) {
-                @Override
-                void begin(byte[] name) throws IOException {
-                    writer.bucket(name);
-                }
-
-                @Override
-                void take(byte[] key, byte[] value) throws IOException {
-                    writer.pair(ByteBuffer.wrap(key), ByteBuffer.wrap(value));
-                }
-            });
-            writer.finish();
+            OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
+            BoltWriter writer = BoltWriter.withoutPlan(Channels.newChannel(out), BoltFormat.DEFAULT_PAGE_BYTES);
+            content.visit(new Writing(writer, content.bytes(), progress));
+            ByteBuffer metaPages = writer.finish();
+            out.flush();
+            RegularFiles.writeFully(channel.position(0), metaPages);
             channel.force(true);
             return channel.size();
         } catch (IllegalStateException | IllegalArgumentException e) {
@@ -61,41 +45,37 @@ public final class DatabaseWriter {
         }
     }
 
-    /** Reports the progress of a pass. */
-    private abstract static class Measured implements TableSource.Visitor {
+    /** Writes the pairs, and reports the progress. */
+    private static final class Writing implements TableSource.Visitor {
         private static final long REPORT_EVERY_BYTES = 1 << 20;
 
         /** The size of the header that a page holds for each pair. */
         private static final int PAIR_OVERHEAD_BYTES = 16;
 
-        private final String step;
+        private final BoltWriter writer;
         private final long all;
         private final WorkProgress progress;
         private long done;
         private long reportedAt;
 
-        Measured(String step, long all, WorkProgress progress) {
-            this.step = step;
+        Writing(BoltWriter writer, long all, WorkProgress progress) {
+            this.writer = writer;
             this.all = all;
             this.progress = progress;
         }
 
-        abstract void begin(byte[] name) throws IOException;
-
-        abstract void take(byte[] key, byte[] value) throws IOException;
-
         @Override
         public void bucket(String name) throws IOException {
-            begin(name.getBytes(StandardCharsets.UTF_8));
+            writer.bucket(name.getBytes(StandardCharsets.UTF_8));
         }
 
         @Override
         public void pair(byte[] key, byte[] value) throws IOException {
-            take(key, value);
+            writer.pair(ByteBuffer.wrap(key), ByteBuffer.wrap(value));
             done += PAIR_OVERHEAD_BYTES + (long) key.length + value.length;
             if (done - reportedAt >= REPORT_EVERY_BYTES) {
                 reportedAt = done;
-                progress.at(step, Math.min(done, all), all);
+                progress.at("writing", Math.min(done, all), all);
             }
         }
     }

@@ -8,7 +8,9 @@ import dev.cairn.member.snapshot.DamageHandOver;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.snapshot.StoreImage;
+import dev.cairn.mvcc.snapshot.StoreStreamWriter;
 import dev.cairn.mvcc.store.StoreExports;
+import dev.cairn.peers.SnapshotFormat;
 import dev.cairn.peers.SnapshotSource;
 import dev.cairn.raft.message.Message;
 import dev.cairn.raft.message.Snapshot;
@@ -32,11 +34,11 @@ import org.slf4j.LoggerFactory;
  * the index, term and configuration of the message from the same store image, so that message and database always
  * match.
  *
- * <p>The Raft loop calls {@link #send}, which only queues the work. The executor takes the image and computes its
- * length; the database is generated while it is sent. The apply and log loops continue meanwhile. Revisions in the
+ * <p>The Raft loop calls {@link #send}, which only queues the work. The executor takes the image and, for etcd's
+ * format, computes its length; the database is generated while it is sent. The apply and log loops continue meanwhile. Revisions in the
  * image cannot be compacted until it is closed.
  *
- * <p><b>Damage</b> fails the snapshot, but not the member. {@link DamageHandOver} then lets another one send.
+ * <p><b>Damage</b>, whether this member or the receiver finds it, fails the snapshot, but not the member. {@link DamageHandOver} then lets another one send.
  *
  * <p><b>Bounds.</b> At most {@link #SNAPSHOTS_MAX} members at a time, with one snapshot each. Further snapshots are
  * reported as failed, and the core tries again. Each takes as much memory as a client's backup (see
@@ -74,7 +76,7 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
      *
      * @param transport takes the prepared snapshot, on any thread, and reports its result itself
      */
-    public void send(Message message, Consumer<SnapshotSource> transport) {
+    public void send(Message message, SnapshotFormat format, Consumer<SnapshotSource> transport) {
         long member = message.to();
         if (!unserved.isEmpty()) {
             unserved.add(member);
@@ -87,7 +89,7 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
         }
 
         try {
-            executor.execute(() -> prepare(message, transport));
+            executor.execute(() -> prepare(message, format, transport));
         } catch (RejectedExecutionException e) {
             lost(member);
         }
@@ -117,10 +119,10 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
         onLost.accept(member);
     }
 
-    private void prepare(Message message, Consumer<SnapshotSource> transport) {
+    private void prepare(Message message, SnapshotFormat format, Consumer<SnapshotSource> transport) {
         Outgoing outgoing;
         try {
-            outgoing = new Outgoing(message);
+            outgoing = new Outgoing(message, format);
         } catch (RuntimeException e) {
             LOG.atWarn()
                     .setMessage("failed to prepare a database snapshot")
@@ -135,10 +137,13 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
 
     private final class Outgoing implements SnapshotSource {
         private final Message message;
-        private final DatabaseSource database;
+        private final SnapshotFormat format;
+        private final StoreImage image;
+        private final Consumer<ByteBuffer> content;
 
-        Outgoing(Message wanted) {
-            StoreImage image = store.image();
+        Outgoing(Message wanted, SnapshotFormat format) {
+            this.format = format;
+            image = store.image();
             try {
                 Cluster.View members = new Cluster(identity, new ImageTables(image)).view();
                 SnapshotMetadata metadata = new SnapshotMetadata(
@@ -148,15 +153,32 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
                 message = wanted.toBuilder()
                         .snapshot(new Snapshot(V2StoreFormat.encode(members), metadata))
                         .build();
-                database = DatabaseSource.forMember(image, members.storageVersion());
-                boolean planned = false;
-                while (!planned) {
-                    planned = readFor(wanted.to(), database::plan);
-                }
+                content = switch (format) {
+                    case DATABASE -> planned(DatabaseSource.forMember(image, members.storageVersion()))::fill;
+                    case STORE_STREAM -> new StoreStreamWriter(image)::fill;
+                };
             } catch (RuntimeException e) {
                 image.close();
                 throw e;
             }
+        }
+
+        private DatabaseSource planned(DatabaseSource database) {
+            boolean planned = false;
+            while (!planned) {
+                planned = readFor(message.to(), database::plan);
+            }
+            return database;
+        }
+
+        @Override
+        public SnapshotFormat format() {
+            return format;
+        }
+
+        @Override
+        public void refusedAsDamaged() {
+            unserved.add(message.to());
         }
 
         @Override
@@ -166,12 +188,12 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
 
         @Override
         public InputStream open() {
-            return new DatabaseStream(message.to(), database);
+            return new DatabaseStream(message.to(), content);
         }
 
         @Override
         public void release(boolean delivered) {
-            database.close();
+            image.close();
             inFlight.remove(message.to());
         }
     }
@@ -179,12 +201,12 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
     /** The database as a stream. Confined to one thread at a time. */
     private final class DatabaseStream extends InputStream {
         private final long member;
-        private final DatabaseSource database;
+        private final Consumer<ByteBuffer> content;
         private final byte[] single = new byte[1];
 
-        DatabaseStream(long member, DatabaseSource database) {
+        DatabaseStream(long member, Consumer<ByteBuffer> content) {
             this.member = member;
-            this.database = database;
+            this.content = content;
         }
 
         @Override
@@ -199,7 +221,7 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
             }
             ByteBuffer room = ByteBuffer.wrap(to, offset, length);
             int count = readFor(member, () -> {
-                database.fill(room);
+                content.accept(room);
                 return length - room.remaining();
             });
             return count == 0 ? -1 : count;

@@ -26,8 +26,8 @@ final class SnapshotStream implements AutoCloseable {
     /** The payload of a message, as in etcd. */
     static final int CHUNK_BYTES = 32 << 10;
 
-    /** This many messages are generated before the first is sent, so that the event loop is woken once for all. */
-    private static final int CHUNKS_AT_ONCE = 8;
+    /** This many messages are generated and sent together, so that the event loop is woken once for all. */
+    static final int CHUNKS_AT_ONCE = 16;
 
     /** How long the thread works on one stream before it serves the next. */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -114,7 +114,10 @@ final class SnapshotStream implements AutoCloseable {
             }
         }
         while (call.isReady()) {
-            send(open);
+            // If the transport were asked after each message, the two threads would wake each other for each.
+            do {
+                send(open);
+            } while (chunks.hasRemaining());
             if (sent) {
                 return Progress.ENDED;
             }

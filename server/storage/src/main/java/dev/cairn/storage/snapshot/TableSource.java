@@ -3,8 +3,7 @@ package dev.cairn.storage.snapshot;
 import java.io.IOException;
 
 /**
- * The content of an etcd database: buckets and pairs, both sorted. It can be read repeatedly and is the same each time,
- * because a database can be written only after its lengths are known.
+ * The content of an etcd database: buckets and pairs, both sorted. It can be read repeatedly, and is the same each time.
  *
  * <p>Implementations hold single pairs in memory, never whole buckets. Confined to one thread.
  */

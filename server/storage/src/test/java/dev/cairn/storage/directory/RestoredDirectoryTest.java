@@ -36,16 +36,15 @@ class RestoredDirectoryTest {
                 "b", "a=http://127.0.0.1:1,b=http://127.0.0.1:2", "token", "http://127.0.0.1:2", NAMES);
     }
 
-    /** A database without keys. The given pass over it fails; 0 for none. */
-    private static TableSource content(int failing) {
+    /** A database without keys. It may fail in the middle. */
+    private static TableSource content(boolean failing) {
         return new TableSource() {
-            private int rounds;
 
             @Override
             public void visit(Visitor visitor) throws IOException {
                 visitor.bucket("key");
-                if (++rounds == failing) {
-                    throw new IOException("round " + failing);
+                if (failing) {
+                    throw new IOException("unreadable");
                 }
                 visitor.bucket("meta");
                 visitor.pair(new byte[] {'z'}, "value".getBytes(StandardCharsets.UTF_8));
@@ -58,7 +57,7 @@ class RestoredDirectoryTest {
         };
     }
 
-    private static void restore(Path data, Optional<Path> wal, int failing) throws Exception {
+    private static void restore(Path data, Optional<Path> wal, boolean failing) throws Exception {
         RestoredDirectory.at(data, wal).write(content(failing), cluster(), 0, WorkProgress.UNSEEN);
     }
 
@@ -71,7 +70,7 @@ class RestoredDirectoryTest {
     @Test
     void shouldCreateADirectoryForAMember() throws Exception {
         Path data = directory.resolve("data");
-        restore(data, Optional.empty(), 0);
+        restore(data, Optional.empty(), false);
         assertThat(names(data)).containsExactly("member");
         Path member = data.resolve("member");
         assertThat(names(member.resolve("snap"))).containsExactly("0000000000000001-0000000000000002.snap", "db");
@@ -87,17 +86,14 @@ class RestoredDirectoryTest {
 
     @Test
     void shouldRemoveAllFilesAfterAFailure() throws Exception {
-        for (int failing = 1; failing <= 2; failing++) {
-            int round = failing;
-            Path fresh = directory.resolve("fresh");
-            Path log = directory.resolve("log");
-            assertThatThrownBy(() -> restore(fresh, Optional.of(log), round)).hasMessage("round " + round);
-            assertThat(fresh).doesNotExist();
-            assertThat(names(directory)).doesNotContain("log", "log.restoring");
-            Path empty = Files.createDirectories(directory.resolve("empty"));
-            assertThatThrownBy(() -> restore(empty, Optional.empty(), round)).hasMessage("round " + round);
-            assertThat(empty).isEmptyDirectory();
-        }
+        Path fresh = directory.resolve("fresh");
+        Path log = directory.resolve("log");
+        assertThatThrownBy(() -> restore(fresh, Optional.of(log), true)).hasMessage("unreadable");
+        assertThat(fresh).doesNotExist();
+        assertThat(names(directory)).doesNotContain("log", "log.restoring");
+        Path empty = Files.createDirectories(directory.resolve("empty"));
+        assertThatThrownBy(() -> restore(empty, Optional.empty(), true)).hasMessage("unreadable");
+        assertThat(empty).isEmptyDirectory();
     }
 
     @Test
@@ -109,7 +105,7 @@ class RestoredDirectoryTest {
         Path log = directory.resolve("log");
         Files.createDirectories(directory.resolve("log.restoring"));
         Files.writeString(directory.resolve("log.restoring").resolve("0.wal"), "half");
-        restore(data, Optional.of(log), 0);
+        restore(data, Optional.of(log), false);
         assertThat(names(data)).containsExactly("member");
         assertThat(names(data.resolve("member"))).containsExactly("lock", "snap");
         assertThat(names(directory)).containsExactly("data", "log");
@@ -120,7 +116,7 @@ class RestoredDirectoryTest {
     void shouldRestoreIntoANewVolume() throws Exception {
         Path volume = directory.resolve("volume");
         Files.createDirectories(volume.resolve("lost+found"));
-        restore(volume, Optional.empty(), 0);
+        restore(volume, Optional.empty(), false);
         assertThat(names(volume)).containsExactly("lost+found", "member");
     }
 
@@ -147,10 +143,10 @@ class RestoredDirectoryTest {
     @Test
     void shouldWriteTheLogToTheGivenDirectory() throws Exception {
         Path inside = directory.resolve("inside");
-        restore(inside, Optional.of(inside.resolve("member/logs/mine")), 0);
+        restore(inside, Optional.of(inside.resolve("member/logs/mine")), false);
         assertThat(WalReader.validSnapshots(inside.resolve("member/logs/mine"))).isNotEmpty();
         Path beside = directory.resolve("beside");
-        restore(beside, Optional.of(beside.resolve("wal")), 0);
+        restore(beside, Optional.of(beside.resolve("wal")), false);
         assertThat(names(beside)).containsExactly("member", "wal");
     }
 
@@ -161,11 +157,11 @@ class RestoredDirectoryTest {
         try (FileChannel lock =
                 FileChannel.open(left.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             lock.lock();
-            assertThatThrownBy(() -> restore(data, Optional.empty(), 0))
+            assertThatThrownBy(() -> restore(data, Optional.empty(), false))
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("another restore is creating");
         }
-        restore(data, Optional.empty(), 0);
+        restore(data, Optional.empty(), false);
         assertThat(data.resolve("member")).exists();
     }
 

@@ -9,12 +9,23 @@ import dev.cairn.bbolt.BoltWriter;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.Member;
 import dev.cairn.member.membership.MemberIdentity;
+import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.Tables;
+import dev.cairn.mvcc.backend.Backend;
+import dev.cairn.mvcc.backend.MemoryBackend;
+import dev.cairn.mvcc.backend.WriteTxn;
+import dev.cairn.mvcc.format.ChecksummedBackend;
 import dev.cairn.mvcc.format.EtcdRevision;
+import dev.cairn.mvcc.format.Layout;
+import dev.cairn.mvcc.format.StoreFailure;
+import dev.cairn.mvcc.snapshot.StoreImage;
+import dev.cairn.mvcc.snapshot.StoreStreamWriter;
+import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
@@ -22,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Creates database files in etcd's format for tests. */
 final class Databases {
@@ -101,6 +113,31 @@ final class Databases {
                 .put("meta", "consistent_index", number(appliedIndex))
                 .put("meta", "term", number(3))
                 .put("meta", "storageVersion", "3.7.0");
+    }
+
+    /** The store stream that a member with this content sends. */
+    static byte[] stream(Content content, Path scratch) throws IOException {
+        return stream(content, scratch, txn -> {});
+    }
+
+    /** @param change what has happened to the sender's records without its noticing */
+    static byte[] stream(Content content, Path scratch, Consumer<WriteTxn> change) throws IOException {
+        MemoryBackend.Disk disk = new MemoryBackend.Disk();
+        Path file = content.write(scratch.resolve("streamed"));
+        DatabaseImport.run(file, StoreOptions.of(disk));
+        Files.delete(file);
+        try (Backend backend =
+                        new ChecksummedBackend(disk.open(Layout.TABLES), Layout.TABLES, new StoreFailure(cause -> {}));
+                WriteTxn txn = backend.write()) {
+            change.accept(txn);
+            txn.commit();
+        }
+        try (MvccStore store = MvccStore.open(StoreOptions.of(disk));
+                StoreImage image = store.image()) {
+            ByteBuffer stream = ByteBuffer.allocate(1 << 20);
+            new StoreStreamWriter(image).fill(stream);
+            return Arrays.copyOf(stream.array(), stream.position());
+        }
     }
 
     static List<Long> memberIds(Tables tables) {

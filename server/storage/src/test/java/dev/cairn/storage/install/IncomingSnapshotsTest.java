@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.member.snapshot.ReceivedStores;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.peers.SnapshotSink;
 import dev.cairn.raft.message.ConfState;
@@ -100,6 +101,67 @@ class IncomingSnapshotsTest {
         }
         incoming.installed(255);
         assertThat(left()).filteredOn(name -> name.startsWith("snap")).isEmpty();
+    }
+
+    private byte[] stream(long index) throws IOException {
+        return Databases.stream(Databases.member(index, 100), directory);
+    }
+
+    private void assertTaken(long index) throws IOException {
+        try (StoreReplacement store = incoming.take(place(index, 3))) {
+            assertThat(store.recovered().current()).isEqualTo(101);
+            assertThat(store.recovered().keys()).isEqualTo(100);
+        }
+    }
+
+    @Test
+    void shouldBuildTheStoreWhileItsStreamArrives() throws Exception {
+        byte[] stream = stream(255);
+        SnapshotSink sink = receive(255, 3, stream);
+        assertThat(left()).contains("lmdb/lmdb.1.tmp/data.mdb");
+        sink.commit();
+
+        assertThat(left()).noneMatch(name -> name.startsWith("lmdb/lmdb.2"));
+        assertThat(snap.resolve("00000000000000ff.snap.db")).hasBinaryContent(stream);
+        assertTaken(255);
+    }
+
+    @Test
+    void shouldImportAnOvertakenStreamFromItsFile() throws Exception {
+        SnapshotSink slow = receive(255, 3, stream(255));
+        SnapshotSink newer = receive(256, 3, stream(256));
+        assertThat(left()).noneMatch(name -> name.startsWith("lmdb/lmdb.1"));
+        newer.commit();
+        slow.commit();
+
+        assertTaken(255);
+        assertTaken(256);
+    }
+
+    @Test
+    void shouldLeaveNothingOfAStreamThatFails() throws Exception {
+        byte[] intact = stream(255);
+        byte[] cut = Arrays.copyOf(intact, intact.length - 1);
+        assertThatThrownBy(receive(255, 3, cut)::commit)
+                .isNotInstanceOf(SnapshotSink.DamagedContentException.class)
+                .hasMessageContaining("unexpected end");
+        assertThatThrownBy(receive(256, 3, intact)::commit).hasMessageContaining("applied index 255");
+        receive(255, 3, intact).abort();
+        assertThat(left()).isEmpty();
+
+        receive(255, 3, cut);
+        incoming.close();
+        assertThat(left()).noneMatch(name -> name.startsWith("lmdb"));
+    }
+
+    /** All checksums match after a disk has lost a page. */
+    @Test
+    void shouldRefuseAStoreThatHasLostARecord() throws Exception {
+        byte[] stream = Databases.stream(
+                Databases.member(255, 100), directory, txn -> txn.delete(Layout.REV, Layout.revisionKey(50, 0)));
+
+        assertThatThrownBy(receive(255, 3, stream)::commit).isInstanceOf(SnapshotSink.DamagedContentException.class);
+        assertThat(left()).isEmpty();
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.MemoryBackend;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.peers.SnapshotFormat;
 import dev.cairn.peers.SnapshotSource;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.raft.message.ConfState;
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Goal: a snapshot's message describes its database correctly, and the receiver gets the same store. Method: import
@@ -44,6 +47,7 @@ class OutgoingSnapshotsTest {
     private final List<Long> lost = new ArrayList<>();
     private final List<SnapshotSource> sent = new ArrayList<>();
     private final OutgoingSnapshots outgoing = new OutgoingSnapshots(identity, store, jobs::add, lost::add);
+    private SnapshotFormat format = SnapshotFormat.DATABASE;
     private long index;
 
     @BeforeEach
@@ -78,9 +82,11 @@ class OutgoingSnapshotsTest {
                 .build();
     }
 
-    @Test
-    void shouldSendTheCurrentStoreWithItsMetadata() throws Exception {
-        outgoing.send(wanted(2), sent::add);
+    @ParameterizedTest
+    @EnumSource
+    void shouldSendTheCurrentStoreWithItsMetadata(SnapshotFormat asked) throws Exception {
+        format = asked;
+        outgoing.send(wanted(2), format, sent::add);
         assertThat(sent).isEmpty();
         write(10);
         jobs.remove(0).run();
@@ -112,13 +118,25 @@ class OutgoingSnapshotsTest {
     }
 
     @Test
+    void shouldSendNoMoreAfterAReceiverHasFoundDamage() {
+        outgoing.send(wanted(2), format, sent::add);
+        jobs.removeFirst().run();
+        sent.getFirst().refusedAsDamaged();
+        sent.getFirst().release(false);
+
+        outgoing.send(wanted(2), format, sent::add);
+        assertThat(jobs).isEmpty();
+        assertThat(outgoing.unserved()).containsExactly(2L);
+    }
+
+    @Test
     void shouldSendOneAtATimeToAMember() {
-        outgoing.send(wanted(2), sent::add);
-        outgoing.send(wanted(2), sent::add);
+        outgoing.send(wanted(2), format, sent::add);
+        outgoing.send(wanted(2), format, sent::add);
         assertThat(lost).containsExactly(2L);
         jobs.forEach(Runnable::run);
         sent.get(0).release(false);
-        outgoing.send(wanted(2), sent::add);
+        outgoing.send(wanted(2), format, sent::add);
         assertThat(jobs).hasSize(2);
         assertThat(lost).hasSize(1);
     }
@@ -126,7 +144,7 @@ class OutgoingSnapshotsTest {
     @Test
     void shouldReportExcessAndFailedSnapshots() {
         for (long member = 1; member <= OutgoingSnapshots.SNAPSHOTS_MAX + 1; member++) {
-            outgoing.send(wanted(member), sent::add);
+            outgoing.send(wanted(member), format, sent::add);
         }
         assertThat(lost).containsExactly(OutgoingSnapshots.SNAPSHOTS_MAX + 1L);
         store.close();

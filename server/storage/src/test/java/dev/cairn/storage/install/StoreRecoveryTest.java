@@ -9,6 +9,7 @@ import dev.cairn.fixtures.LogInMemory;
 import dev.cairn.member.stop.StartException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
+import dev.cairn.peers.SnapshotFormat;
 import dev.cairn.raft.message.ConfChange;
 import dev.cairn.raft.message.ConfChangeFormat;
 import dev.cairn.raft.message.ConfChangeType;
@@ -20,6 +21,7 @@ import dev.cairn.raft.message.IdSet;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.directory.EtcdDirectory;
+import dev.cairn.storage.directory.StoreFacts;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
@@ -35,6 +37,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Goal: after an import or replacement of a store was interrupted at any moment, the next start finds the store that
@@ -346,8 +350,9 @@ class StoreRecoveryTest {
     }
 
     /** The log has the snapshot. The store has not been replaced, or the replacement was not durable. */
-    @Test
-    void shouldImportASnapshotThatIsInTheLog() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void shouldImportASnapshotThatIsInTheLog(SnapshotFormat format) throws Exception {
         try (WalWriter log = log(50)) {
             log.saveSnapshot(place(400));
             log.append(List.of(), new HardState(3, 17, 400));
@@ -355,9 +360,16 @@ class StoreRecoveryTest {
             log.sync();
         }
         makeStore(40);
-        Databases.member(400, 30).write(snap.resolve("0000000000000190.snap.db"));
+        Path received = snap.resolve("0000000000000190.snap.db");
+        switch (format) {
+            case DATABASE -> Databases.member(400, 30).write(received);
+            case STORE_STREAM -> Files.write(received, Databases.stream(Databases.member(400, 30), member));
+        }
+        StoreFacts forTools = StoreFacts.read(snap, lmdb, place(400));
+        assertThat(forTools.index()).isEqualTo(400);
+        assertThat(forTools.members().member(17)).isNotNull();
         assertRecovered(400, 30);
-        assertThat(snap.resolve("0000000000000190.snap.db")).doesNotExist();
+        assertThat(received).doesNotExist();
         assertRecovered(400, 30);
         WalReader reader = WalReader.openForAppend(wal, 400, 3);
         assertThat(reader.read(new LogInMemory()).lastIndex()).isEqualTo(401);

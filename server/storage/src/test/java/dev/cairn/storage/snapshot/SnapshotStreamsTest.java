@@ -214,7 +214,7 @@ class SnapshotStreamsTest {
         assertThat(call.messages).isEmpty();
         call.allow(3);
         run();
-        assertThat(call.messages).hasSize(3);
+        assertThat(call.messages).hasSize(SnapshotStream.CHUNKS_AT_ONCE);
         assertThat(call.completed).isFalse();
         call.allow(Integer.MAX_VALUE - 3);
         run();
