@@ -1,5 +1,6 @@
 package dev.cairn.mvcc;
 
+import dev.cairn.files.DiskReserve;
 import dev.cairn.memory.MemoryCap;
 import dev.cairn.memory.MemoryPlan;
 import dev.cairn.mvcc.backend.Backend;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a store. Start with {@link #lmdb} or {@link #of}. Each change returns a copy, so an instance never
@@ -22,6 +24,7 @@ public final class StoreOptions implements Cloneable {
     private static final int IMPORT_THREADS_MAX = 6;
 
     private final Backend.Factory backend;
+    private final @Nullable Path directory;
     private long flushIntervalNanos = Duration.ofMillis(100).toNanos();
     private long smallFlushIntervalNanos;
     private int flushOperationsMax = 10_000;
@@ -37,7 +40,8 @@ public final class StoreOptions implements Cloneable {
     private StoreLimits limits = StoreLimits.DEFAULT;
     private LongSupplier clock = System::nanoTime;
 
-    private StoreOptions(Backend.Factory backend) {
+    private StoreOptions(@Nullable Path directory, Backend.Factory backend) {
+        this.directory = directory;
         this.backend = backend;
     }
 
@@ -50,7 +54,7 @@ public final class StoreOptions implements Cloneable {
      */
     public static StoreOptions lmdb(Path directory, long quotaBytes) {
         MapSize map = MapSize.forQuota(quotaBytes);
-        return of(new Backend.Factory() {
+        return new StoreOptions(directory, new Backend.Factory() {
             @Override
             public Backend open(List<TableRef> tables) {
                 return LmdbBackend.open(directory, map, tables);
@@ -69,7 +73,7 @@ public final class StoreOptions implements Cloneable {
      */
     public static StoreOptions lmdbWithoutSync(Path directory, long quotaBytes) {
         Backend.Factory synced = lmdb(directory, quotaBytes).backend();
-        return of(new Backend.Factory() {
+        return new StoreOptions(directory, new Backend.Factory() {
             @Override
             public Backend open(List<TableRef> tables) {
                 return synced.openForLoading(tables);
@@ -93,7 +97,7 @@ public final class StoreOptions implements Cloneable {
 
     /** Default settings for any storage. */
     public static StoreOptions of(Backend.Factory backend) {
-        return new StoreOptions(backend);
+        return new StoreOptions(null, backend);
     }
 
     /** Gives the store a memory plan of its own, for a heap of this size. */
@@ -182,6 +186,11 @@ public final class StoreOptions implements Cloneable {
     /** Opens the storage; called once by each {@code MvccStore.open}. */
     public Backend.Factory backend() {
         return backend;
+    }
+
+    /** Keeps the load of a store of about this size from filling its disk. */
+    public DiskReserve reserve(long expectedBytes) {
+        return directory == null ? DiskReserve.none() : DiskReserve.before(directory, expectedBytes);
     }
 
     /** The usual time between two flushes. */

@@ -53,12 +53,20 @@ final class SnapshotSender {
     /** The peer may have to sync gigabytes to its disk before it responds. */
     private static final Duration RESPONSE_LIMIT = Duration.ofMinutes(5);
 
+    /** The pause after the second failure in a row, for example on a full disk. It doubles up to the limit. */
+    private static final Duration PAUSE_MIN = Duration.ofMillis(500);
+
+    private static final int PAUSE_DOUBLINGS_MAX = 4;
+
     private final Peer.Link link;
     private final Executor blocking;
     private final Runnable ended;
     private final ArrayDeque<SnapshotSource> waiting = new ArrayDeque<>();
     private @Nullable Transfer current;
     private boolean stopped;
+
+    /** The transfers since the last successful one that have failed after they had sent a part of their database. */
+    private int failures;
 
     /** @param ended run once for each submitted snapshot */
     SnapshotSender(Peer.Link link, Executor blocking, Runnable ended) {
@@ -304,9 +312,25 @@ final class SnapshotSender {
                 link.listener().sendFailed(link.peer());
                 link.host().reportUnreachable(message.to());
             }
-            link.host().reportSnapshot(message.to(), delivered);
+            report();
             if (!jobRunning) {
                 release();
+            }
+        }
+
+        /** Raft sends the next snapshot as soon as it knows of a failure, so a pause delays that report. */
+        private void report() {
+            boolean wasCostly = !delivered && !stopped && sentBytes >= CHUNK_BYTES;
+            failures = delivered ? 0 : failures + (wasCostly ? 1 : 0);
+            if (wasCostly && failures > 1) {
+                long pauseNanos = PAUSE_MIN.toNanos() << Math.min(failures - 2, PAUSE_DOUBLINGS_MAX);
+                link.loop()
+                        .schedule(
+                                () -> link.host().reportSnapshot(message.to(), false),
+                                pauseNanos,
+                                TimeUnit.NANOSECONDS);
+            } else {
+                link.host().reportSnapshot(message.to(), delivered);
             }
         }
 

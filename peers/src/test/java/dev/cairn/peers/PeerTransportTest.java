@@ -766,6 +766,22 @@ class PeerTransportTest {
     }
 
     @Test
+    void shouldPauseAfterSnapshotsThatFailInARow() {
+        try (TestMember a = new TestMember(A);
+                TestMember b = new TestMember(B)) {
+            connect(a, b);
+            b.findsDamage = true;
+            long beganNanos = System.nanoTime();
+            for (int sent = 1; sent <= 3; sent++) {
+                a.transport.sendSnapshot(new TestSource(snapshot(9), new ByteArrayInputStream(new byte[300_000])));
+                int reports = sent;
+                awaiting().until(() -> a.snapshotReports.size() == reports);
+            }
+            assertThat(Duration.ofNanos(System.nanoTime() - beganNanos)).isGreaterThan(Duration.ofMillis(1500));
+        }
+    }
+
+    @Test
     void shouldReportASnapshotThatBreaksOff() throws IOException {
         try (TestMember a = new TestMember(A);
                 TestMember b = new TestMember(B);

@@ -105,6 +105,17 @@ public final class KeyTable {
         return found;
     }
 
+    /** Whether a cursor finds as many entries as the table counts. Reads all of them, but no further chunks. */
+    public boolean isComplete(ReadTxn txn) {
+        long found = 0;
+        try (Cursor cursor = txn.cursor(table)) {
+            for (boolean at = cursor.first(); at; at = cursor.next()) {
+                found++;
+            }
+        }
+        return found == txn.entries(table);
+    }
+
     private static boolean isEmpty(WriteTxn txn, long node) {
         try (Cursor cursor = txn.cursor(Layout.LONG)) {
             return !cursor.seek(Layout.longBytes(node)) || cursor.key().getLong(0) != node;

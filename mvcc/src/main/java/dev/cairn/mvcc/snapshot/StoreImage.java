@@ -3,7 +3,9 @@ package dev.cairn.mvcc.snapshot;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.BucketVisitor;
+import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.Cursor;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.compression.CompressedKeyValue;
@@ -16,6 +18,7 @@ import dev.cairn.mvcc.recovery.StoreAtStart;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.ContentHash;
 import dev.cairn.mvcc.view.ReadView;
+import dev.cairn.mvcc.view.SmallTables;
 import dev.cairn.mvcc.view.StoreState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -39,6 +42,11 @@ public final class StoreImage implements AutoCloseable {
     private final AppliedState applied;
     private final long lastRevision;
     private final OptionalLong hash;
+
+    /** As the table counts them. Damaged pages can hide records from a cursor although all checksums match. */
+    private final long records;
+
+    private long recordsRead;
     private ByteBuffer decompressed = ByteBuffer.allocate(0);
     private Dictionary dictionary = Dictionary.NONE;
     private Revision position = Revision.FIRST;
@@ -70,11 +78,17 @@ public final class StoreImage implements AutoCloseable {
         this.buckets = buckets;
         this.lastRevision = newest(txn);
         this.hash = ContentHash.recorded(txn);
+        this.records = txn.entries(Layout.REV);
     }
 
     /** Creates an image of the backend's current content. The caller has just flushed and holds the flusher's lock. */
     public static StoreImage take(StoreState state, CompactionPins.Pin pin) {
         try (ReadView view = state.stored()) {
+            for (Table table : Table.values()) {
+                if (!SmallTables.stored(table).isComplete(view.txn())) {
+                    throw state.damaged("damaged pages hide records of table " + table.bucket());
+                }
+            }
             List<Bucket> buckets = new ArrayList<>();
             EtcdView.visitTables(view.txn(), new BucketVisitor() {
                 @Override
@@ -135,6 +149,7 @@ public final class StoreImage implements AutoCloseable {
      *
      * @return false if there are no more pairs
      * @throws LostException when the image was kept too long
+     * @throws DamagedStoreException when a record is damaged, or at the end when one is missing
      */
     public boolean next(Consumer<Pair> consumer) {
         return visit((txn, key, stored) -> consumer.accept(new Pair(ByteBuffer.wrap(key), original(txn, stored))));
@@ -208,12 +223,22 @@ public final class StoreImage implements AutoCloseable {
                 found = cursor.next();
             }
         }
+        recordsRead += pairs;
+        if (pairs == 0 && recordsRead != records) {
+            throw damaged("table rev should have " + records + " records, but " + recordsRead + " were found");
+        }
         finished = pairs == 0;
         return !finished;
     }
 
+    /** Reports damage in the content as the failure of a read. The caller throws the result. */
+    public DamagedStoreException damaged(String damage) {
+        return state.damaged(damage);
+    }
+
     /** Starts again at the first revision. */
     public void rewind() {
+        recordsRead = 0;
         position = Revision.FIRST;
         finished = false;
     }

@@ -2,7 +2,11 @@ package dev.cairn.mvcc.snapshot;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
@@ -42,6 +46,13 @@ public final class StoreStream {
     /** Whether these bytes begin a stream. Does not move the buffer. */
     public static boolean isAtStart(ByteBuffer bytes) {
         return bytes.remaining() >= Long.BYTES && bytes.getLong(bytes.position()) == MAGIC;
+    }
+
+    /** Whether a received file is a stream, and no database of etcd. */
+    public static boolean isFile(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return isAtStart(ByteBuffer.wrap(in.readNBytes(Long.BYTES)));
+        }
     }
 
     static int checksum(long number, byte[] bytes, int from, int to) {

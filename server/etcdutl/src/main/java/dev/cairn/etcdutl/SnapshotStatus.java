@@ -7,6 +7,7 @@ import dev.cairn.bbolt.BoltCursor;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.proto.mvccpb.KeyValue;
+import dev.cairn.storage.snapshot.DatabaseFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,6 +29,7 @@ record SnapshotStatus(int hash, long revision, int keys, long bytes, String vers
 
     /** Reads the whole file. */
     static SnapshotStatus of(Path path) throws IOException {
+        DatabaseFile.refuseStream(path);
         try (BoltFile file = BoltFile.open(path)) {
             file.check();
             Reading reading = new Reading(path);

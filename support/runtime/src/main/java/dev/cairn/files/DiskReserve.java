@@ -4,6 +4,7 @@ import java.io.File;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a large file that a member can do without, such as a defragmented copy or a backup, from filling the disk. A
@@ -17,11 +18,11 @@ public final class DiskReserve {
     /** The disk is asked again after this many bytes. */
     private static final long STEP_BYTES = 256 << 10;
 
-    private final Path directory;
+    private final @Nullable Path directory;
     private final long reserveBytes;
     private long uncheckedBytes;
 
-    private DiskReserve(Path directory, long reserveBytes) {
+    private DiskReserve(@Nullable Path directory, long reserveBytes) {
         this.directory = directory;
         this.reserveBytes = reserveBytes;
     }
@@ -40,6 +41,11 @@ public final class DiskReserve {
         return new DiskReserve(directory, Math.min(BYTES, freeBytes(directory) / 2));
     }
 
+    /** For data that is kept in memory. */
+    public static DiskReserve none() {
+        return new DiskReserve(null, 0);
+    }
+
     /**
      * Call before each write.
      *
@@ -47,7 +53,7 @@ public final class DiskReserve {
      */
     public void take(long bytes) throws FileSystemException {
         uncheckedBytes += bytes;
-        if (uncheckedBytes < STEP_BYTES) {
+        if (directory == null || uncheckedBytes < STEP_BYTES) {
             return;
         }
         uncheckedBytes = 0;

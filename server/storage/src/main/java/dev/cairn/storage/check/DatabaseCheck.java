@@ -28,6 +28,12 @@ public final class DatabaseCheck {
     /** @return the last entry that the file includes; empty when it cannot be determined */
     public static Optional<AppliedState> run(Path path, Findings findings) {
         try {
+            DatabaseFile.refuseStream(path);
+        } catch (IOException e) {
+            findings.problem(String.valueOf(e.getMessage()));
+            return Optional.empty();
+        }
+        try {
             if (DatabaseFile.hasHash(path)) {
                 DatabaseFile.checkHash(path, findings);
                 findings.fact(path + ": valid snapshot checksum");

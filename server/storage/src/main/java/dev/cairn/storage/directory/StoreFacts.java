@@ -4,6 +4,7 @@ import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.MemberIdentity;
 import dev.cairn.mvcc.AppliedState;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.snapshot.StoreStream;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.install.DatabaseSummary;
@@ -40,7 +41,7 @@ public record StoreFacts(Path place, boolean isDatabase, Cluster.View members, l
             return own;
         }
         // The member has recorded a snapshot from its leader, and ended before that had replaced its data.
-        StoreFacts newer = StreamFile.isOne(received) ? ofStream(received, start) : ofDatabase(received);
+        StoreFacts newer = StoreStream.isFile(received) ? ofStream(received, start) : ofDatabase(received);
         return newer.index == start.index() ? newer : own;
     }
 

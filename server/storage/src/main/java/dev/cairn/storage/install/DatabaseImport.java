@@ -17,6 +17,7 @@ import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.accounting.QuotaRows;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.snapshot.StoreLoader;
+import dev.cairn.mvcc.snapshot.StoreStream;
 import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.snapshot.AddedPairs;
@@ -73,7 +74,7 @@ public final class DatabaseImport {
 
     /** Imports what a leader has sent with this snapshot: a database, or a store stream. */
     static AppliedState run(Path database, StoreOptions into, Snapshot snapshot) throws IOException {
-        if (StreamFile.isOne(database)) {
+        if (StoreStream.isFile(database)) {
             return StreamImport.run(database, into);
         }
         DatabaseSummary stored = DatabaseSummary.read(database);
@@ -94,14 +95,14 @@ public final class DatabaseImport {
                 throw new IOException(database + " names no term: it was written by etcd 3.4 or older");
             }
             try (StoreLoader loader = StoreLoader.open(into)) {
-                return new DatabaseImport(database, file, loader).run(membership, term);
+                return new DatabaseImport(database, file, loader).run(membership, term, into.reserve(file.sizeBytes()));
             }
         } catch (BackendException e) {
             throw new IOException("failed to import " + database + ": " + e.getMessage(), e);
         }
     }
 
-    private AppliedState run(EtcdMembership membership, long term) throws IOException {
+    private AppliedState run(EtcdMembership membership, long term, DiskReserve reserve) throws IOException {
         for (String unknown : unknownBuckets()) {
             LOG.atWarn()
                     .setMessage("skipped unknown bucket of database")
@@ -122,7 +123,7 @@ public final class DatabaseImport {
         importCluster(membership);
         loader.pair(
                 Table.META, TERM, ByteBuffer.allocate(Long.BYTES).putLong(term).array());
-        DiskReserve reserve = DiskReserve.before(database.toAbsolutePath().resolveSibling("."), file.sizeBytes());
+
         each(file.root().bucket(KEY_BUCKET), (key, value) -> {
             reserve.take(value.length);
             loader.revision(key, value);

@@ -95,6 +95,9 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
     /** The smallest index in the map. Written while the map is locked. */
     private volatile long leastPrepared = Long.MAX_VALUE;
 
+    /** The last entry that the member is known to have applied. Written by the apply loop. */
+    private volatile long appliedIndex;
+
     @GuardedBy("prepared")
     private boolean closed;
 
@@ -180,6 +183,9 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
 
         @Override
         public void write(ByteBuffer bytes) throws IOException {
+            if (dropIfOutdated()) {
+                return;
+            }
             try {
                 if (!begun && StoreStream.isAtStart(bytes)) {
                     store = new ArrivingStore(temporary, staging);
@@ -197,8 +203,20 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
             }
         }
 
+        /** The core ignores such a snapshot. Its sender needs that answer, so the transfer must not fail. */
+        private boolean dropIfOutdated() {
+            boolean outdated = snapshot.metadata().index() <= appliedIndex;
+            if (outdated && channel.isOpen()) {
+                abort();
+            }
+            return outdated;
+        }
+
         @Override
         public void commit() throws IOException {
+            if (dropIfOutdated()) {
+                return;
+            }
             try {
                 long syncing = System.nanoTime();
                 channel.force(true);
@@ -372,6 +390,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
      */
     @Override
     public void onApplied(long index) {
+        appliedIndex = index;
         if (index < leastPrepared) {
             return;
         }
@@ -395,6 +414,7 @@ public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
     /** The store durably includes this entry, so databases up to it are no longer needed. */
     @Override
     public void installed(long index) throws IOException {
+        appliedIndex = Math.max(appliedIndex, index);
         files.purgeDatabases(index + 1);
     }
 

@@ -27,13 +27,6 @@ public record StreamFile(Tables tables, KeyCount keys) {
         void write(ByteBuffer part) throws IOException;
     }
 
-    /** Whether a received file is a stream, and no database of etcd. */
-    public static boolean isOne(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            return StoreStream.isAtStart(ByteBuffer.wrap(in.readNBytes(Long.BYTES)));
-        }
-    }
-
     /** Reads and checks the whole file. Holds the small tables and the keys in memory. */
     public static StreamFile read(Path file) throws IOException {
         StreamFile content = new StreamFile(new MemoryTables(), new KeyCount());

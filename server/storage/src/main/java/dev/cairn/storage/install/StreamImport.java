@@ -2,6 +2,7 @@ package dev.cairn.storage.install;
 
 import dev.cairn.files.DiskReserve;
 import dev.cairn.mvcc.AppliedState;
+import dev.cairn.mvcc.InvalidContentException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.compression.ZstdLibrary;
@@ -34,7 +35,7 @@ final class StreamImport implements AutoCloseable {
         if (!isPossible(into)) {
             throw new IOException(file + " has compressed values, which this member cannot read");
         }
-        reserve = DiskReserve.before(file.toAbsolutePath().resolveSibling("."), sizeBytes);
+        reserve = into.reserve(sizeBytes);
         loader = StoreLoader.open(into);
         reader = new StoreStreamReader(loader, DatabaseFile.PAIR_BYTES_MAX);
         progress = new ImportProgress(file, sizeBytes, loader);
@@ -50,7 +51,7 @@ final class StreamImport implements AutoCloseable {
         try (StreamImport work = new StreamImport(file, Files.size(file), into)) {
             StreamFile.copy(file, work::write);
             return work.finish();
-        } catch (BackendException e) {
+        } catch (BackendException | InvalidContentException e) {
             throw new IOException("failed to import " + file + ": " + e.getMessage(), e);
         }
     }

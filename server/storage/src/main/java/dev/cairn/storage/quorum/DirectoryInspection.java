@@ -69,7 +69,8 @@ public final class DirectoryInspection {
         Log log = null;
         SnapshotMetadata start = withoutLog ? null : start();
         if (start != null) {
-            StoreFacts store = content == null ? null : StoreFacts.read(member.snap(), member.lmdb(), start);
+            StoreFacts store = content == null ? null : storeFacts(start);
+            content = store == null ? null : content;
             if (content != null
                     && store != null
                     && store.index() != content.applied().index()) {
@@ -85,6 +86,15 @@ public final class DirectoryInspection {
             member.foreignLog().ifPresent(problems::add);
         }
         return new Survivor(dataDir, log, content, List.copyOf(problems));
+    }
+
+    private @Nullable StoreFacts storeFacts(SnapshotMetadata start) {
+        try {
+            return StoreFacts.read(member.snap(), member.lmdb(), start);
+        } catch (IOException e) {
+            problems.add(GoErrors.text(e));
+            return null;
+        }
     }
 
     private @Nullable Content content() throws IOException, StartException {

@@ -9,6 +9,7 @@ import dev.cairn.bbolt.BoltFile;
 import dev.cairn.crypto.Digests;
 import dev.cairn.member.version.ServerVersion;
 import dev.cairn.memory.MemoryCap;
+import dev.cairn.mvcc.snapshot.StoreStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -57,6 +58,7 @@ public final class DatabaseFile implements TableSource, AutoCloseable {
      *     database of an etcd release that this release supports
      */
     public static DatabaseFile open(Path path, boolean withoutHash, WorkProgress progress) throws IOException {
+        refuseStream(path);
         if (!withoutHash) {
             checkHash(path, progress);
         }
@@ -67,6 +69,14 @@ public final class DatabaseFile implements TableSource, AutoCloseable {
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
+        }
+    }
+
+    /** @throws IOException when the file is one that only the member which has received it can use */
+    public static void refuseStream(Path path) throws IOException {
+        if (Files.isRegularFile(path) && StoreStream.isFile(path)) {
+            throw new IOException(path + " is no database of etcd, but a store that another member has sent; start this"
+                    + " member, or use 'etcdutl check' or 'etcdutl recover' on its data directory");
         }
     }
 

@@ -179,6 +179,8 @@ public final class OutgoingSnapshots implements DamageHandOver.Sender {
         @Override
         public void refusedAsDamaged() {
             unserved.add(message.to());
+            // The scrub follows up on a failure that was tolerated.
+            store.toleratingDamage(() -> image.damaged("a member has found that the content does not match its hash"));
         }
 
         @Override

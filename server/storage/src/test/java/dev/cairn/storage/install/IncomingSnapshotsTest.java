@@ -139,6 +139,17 @@ class IncomingSnapshotsTest {
     }
 
     @Test
+    void shouldDropOnlyAStreamThatTheMemberHasPassed() throws Exception {
+        SnapshotSink old = receive(255, 3, stream(255));
+        incoming.onApplied(255);
+        old.commit();
+        assertThat(left()).isEmpty();
+
+        receive(256, 3, stream(256)).commit();
+        assertTaken(256);
+    }
+
+    @Test
     void shouldLeaveNothingOfAStreamThatFails() throws Exception {
         byte[] intact = stream(255);
         byte[] cut = Arrays.copyOf(intact, intact.length - 1);

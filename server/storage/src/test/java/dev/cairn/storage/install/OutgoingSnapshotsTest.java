@@ -127,6 +127,7 @@ class OutgoingSnapshotsTest {
         outgoing.send(wanted(2), format, sent::add);
         assertThat(jobs).isEmpty();
         assertThat(outgoing.unserved()).containsExactly(2L);
+        assertThat(store.takeToleratedFailure()).hasMessageContaining("does not match its hash");
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.cairn.fixtures.LogInMemory;
 import dev.cairn.member.stop.StartException;
+import dev.cairn.member.stop.StopException;
 import dev.cairn.mvcc.StoreOptions;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.peers.SnapshotFormat;
@@ -22,6 +23,8 @@ import dev.cairn.raft.message.Snapshot;
 import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.directory.EtcdDirectory;
 import dev.cairn.storage.directory.StoreFacts;
+import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
 import dev.cairn.wal.WalMetadata;
@@ -374,6 +377,23 @@ class StoreRecoveryTest {
         WalReader reader = WalReader.openForAppend(wal, 400, 3);
         assertThat(reader.read(new LogInMemory()).lastIndex()).isEqualTo(401);
         reader.close();
+    }
+
+    @Test
+    void shouldNameAReceivedStreamThatIsDamagedOrMistakenForADatabase() throws Exception {
+        try (WalWriter log = log(50)) {
+            log.saveSnapshot(place(400));
+            log.append(List.of(), new HardState(3, 17, 400));
+            log.sync();
+        }
+        makeStore(40);
+        byte[] stream = Databases.stream(Databases.member(400, 30), member);
+        stream[stream.length / 2] ^= 1;
+        Path received = Files.write(snap.resolve("0000000000000190.snap.db"), stream);
+
+        assertThatThrownBy(this::open).isInstanceOf(StopException.class).hasMessageContaining(received.toString());
+        assertThatThrownBy(() -> DatabaseFile.open(received, false, WorkProgress.UNSEEN))
+                .hasMessageContaining("a store that another member has sent");
     }
 
     /** The store has been replaced, but the database has not been removed. */
