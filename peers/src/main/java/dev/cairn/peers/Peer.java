@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * All channels to one other member. Thread-safe.
@@ -23,6 +24,7 @@ final class Peer {
      *
      * @param peer the ID of that member
      * @param loop runs the outgoing connections
+     * @param snapshotFormat what that member has asked for when the latest stream was opened, in either direction
      */
     record Link(
             long peer,
@@ -32,7 +34,8 @@ final class Peer {
             UrlPicker picker,
             PeerStatus status,
             RaftHost host,
-            PeerListener listener) {
+            PeerListener listener,
+            AtomicReference<SnapshotFormat> snapshotFormat) {
         Claims claims() {
             return host.admission().claims();
         }
@@ -50,9 +53,6 @@ final class Peer {
 
     /** The peer URLs in the peer's latest request for a stream, separated by commas. */
     private volatile String advertised = "";
-
-    /** According to the same request. */
-    private volatile SnapshotFormat snapshotFormat = SnapshotFormat.DATABASE;
 
     Peer(Link link, List<PeerUrl> urls, InboundFilter inboundFilter, Executor blocking, Runnable snapshotEnded) {
         this.link = link;
@@ -135,14 +135,12 @@ final class Peer {
     /** The peer has requested a stream on this channel. Called on the channel's event loop. */
     StreamWriter.Connection attach(StreamKind kind, Channel channel, HttpHeaders request) {
         advertised = request.get(PeerHeaders.PEER_URLS, "");
-        snapshotFormat = SnapshotFormat.STORE_STREAM.path().equals(request.get(PeerHeaders.SNAPSHOTS))
-                ? SnapshotFormat.STORE_STREAM
-                : SnapshotFormat.DATABASE;
+        link.snapshotFormat().set(PeerHeaders.snapshotFormat(request));
         return writer(kind).attach(channel);
     }
 
     SnapshotFormat snapshotFormat() {
-        return snapshotFormat;
+        return link.snapshotFormat().get();
     }
 
     List<String> advertisedUrls() {

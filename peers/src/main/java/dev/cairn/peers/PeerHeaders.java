@@ -34,7 +34,7 @@ final class PeerHeaders {
     /** {@link Claims#report} in base64, wherever {@link #DIRECTORIES} is. */
     static final String REPORT = "X-Cairn-History";
 
-    /** In the request for a stream: the path of the format in which the sender prefers its snapshots. */
+    /** In the request for a stream, and in its response: the path of the format in which the sender prefers its snapshots. */
     static final String SNAPSHOTS = "X-Cairn-Snapshots";
 
     static final String DIRECTORY_MISMATCH = "data directory ID mismatch";
@@ -67,6 +67,18 @@ final class PeerHeaders {
             headers.set(
                     REPORT, Base64.getEncoder().encodeToString(claims.report().toByteArray()));
         }
+    }
+
+    static void askForSnapshots(HttpHeaders headers, RaftHost host) {
+        if (host.takesStoreStreams()) {
+            headers.set(SNAPSHOTS, SnapshotFormat.STORE_STREAM.path());
+        }
+    }
+
+    static SnapshotFormat snapshotFormat(HttpHeaders headers) {
+        return SnapshotFormat.STORE_STREAM.path().equals(headers.get(SNAPSHOTS))
+                ? SnapshotFormat.STORE_STREAM
+                : SnapshotFormat.DATABASE;
     }
 
     static void presentSuperseded(HttpHeaders headers, PeerConfig config, Claims claims) {

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -288,7 +289,15 @@ public final class PeerTransport implements AutoCloseable {
     private Peer.Link link(long id, List<PeerUrl> urls, PeerListener statusListener) {
         PeerStatus status = new PeerStatus(id, statusListener);
         return new Peer.Link(
-                id, config, network.loops().next(), connector, new UrlPicker(urls), status, host, listener);
+                id,
+                config,
+                network.loops().next(),
+                connector,
+                new UrlPicker(urls),
+                status,
+                host,
+                listener,
+                new AtomicReference<>(SnapshotFormat.DATABASE));
     }
 
     private void log(String text, long id, List<String> urls) {

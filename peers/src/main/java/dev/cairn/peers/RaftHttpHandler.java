@@ -287,6 +287,9 @@ final class RaftHttpHandler extends ChannelInboundHandlerAdapter {
         host.admission().serves(from, caller);
         HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
         introduce(response);
+        if (caller.isCairn()) {
+            PeerHeaders.askForSnapshots(response.headers(), host);
+        }
         response.headers().set("Transfer-Encoding", "chunked");
         ctx.channel().config().setWriteBufferWaterMark(STREAM_WATER_MARK);
         ctx.writeAndFlush(response);

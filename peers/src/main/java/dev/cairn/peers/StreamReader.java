@@ -129,9 +129,7 @@ final class StreamReader {
         Claims claims = link.claims();
         PeerHeaders.introduce(request.headers(), link.config(), claims);
         request.headers().set(PeerHeaders.TO, Long.toHexString(link.peer()));
-        if (link.host().takesStoreStreams()) {
-            request.headers().set(PeerHeaders.SNAPSHOTS, SnapshotFormat.STORE_STREAM.path());
-        }
+        PeerHeaders.askForSnapshots(request.headers(), link.host());
         if (claims.hasQuorum()) {
             request.headers().set(PeerHeaders.QUORUM, "true");
         }
@@ -269,6 +267,8 @@ final class StreamReader {
             accumulator = new ReceiveBuffer(ctx.alloc());
             lost = false;
             everEstablished = true;
+            // A new member may answer on this stream before it has opened one of its own.
+            link.snapshotFormat().set(PeerHeaders.snapshotFormat(response.headers()));
             link.status().activate();
             LOG.atInfo()
                     .setMessage("established TCP streaming connection with remote peer")

@@ -719,6 +719,13 @@ class PeerTransportTest {
             a.transport.sendSnapshot(source);
             awaiting().untilAsserted(() -> assertThat(a.snapshotReports).containsExactly(true));
 
+            // A member whose own requests do not arrive.
+            b.transport.removePeer(A);
+            b.transport.addPeer(A, List.of("http://127.0.0.1:1"));
+            a.transport.removePeer(B);
+            a.transport.addPeer(B, List.of(b.url()));
+            awaiting().until(() -> a.transport.snapshotFormat(B) == SnapshotFormat.STORE_STREAM);
+
             // As after a move back to etcd.
             b.takesStoreStreams = false;
             b.transport.removePeer(A);

@@ -25,6 +25,9 @@ record ShortWindows(Heading heading) implements Workload {
     private static final int WINDOWS_PER_PART = 5;
     private static final double WINDOW_SECONDS = 2;
 
+    /** Members probe each other at this interval, so a shorter window would hit or miss the probes. */
+    private static final double IDLE_SECONDS = 4;
+
     /** An estimate for the start and end of the clients. */
     private static final double AROUND_SECONDS = 0.4;
 
@@ -64,7 +67,8 @@ record ShortWindows(Heading heading) implements Workload {
 
     @Override
     public double seconds(Plan plan) {
-        return windows() * (AROUND_SECONDS + WINDOW_SECONDS / plan.share());
+        double loads = windows() * WINDOW_SECONDS + WINDOWS_PER_PART * (IDLE_SECONDS - WINDOW_SECONDS);
+        return windows() * AROUND_SECONDS + loads / plan.share();
     }
 
     @Override
@@ -101,12 +105,13 @@ record ShortWindows(Heading heading) implements Workload {
                 updates(part, steady.measureRunning(run, members, seconds, "--list-pause=0", "--prev-kv=false"));
             case IDLE -> {
                 double before = members.cpuSeconds();
-                Waiting.pauseSeconds(seconds);
+                double idleSeconds = IDLE_SECONDS / run.plan().share();
+                Waiting.pauseSeconds(idleSeconds);
                 double used = members.cpuSeconds() - before;
                 yield new Sample()
                         .add(
                                 IDLE_CPU.in(part.label),
-                                used * 1000 / seconds / setting().members());
+                                used * 1000 / idleSeconds / setting().members());
             }
         };
     }
