@@ -6,6 +6,7 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaders;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -140,7 +141,7 @@ final class Peer {
     }
 
     SnapshotFormat snapshotFormat() {
-        return link.snapshotFormat().get();
+        return Objects.requireNonNull(link.snapshotFormat().get());
     }
 
     List<String> advertisedUrls() {

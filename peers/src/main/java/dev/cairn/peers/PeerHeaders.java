@@ -34,7 +34,10 @@ final class PeerHeaders {
     /** {@link Claims#report} in base64, wherever {@link #DIRECTORIES} is. */
     static final String REPORT = "X-Cairn-History";
 
-    /** In the request for a stream, and in its response: the path of the format in which the sender prefers its snapshots. */
+    /**
+     * In the request for a stream, and in its response: the path of the format in which the sender prefers its
+     * snapshots.
+     */
     static final String SNAPSHOTS = "X-Cairn-Snapshots";
 
     static final String DIRECTORY_MISMATCH = "data directory ID mismatch";

@@ -56,9 +56,9 @@ import org.slf4j.LoggerFactory;
  * apply loop.
  *
  * <p><b>Bounds.</b> The store stream that has begun last is imported while it arrives. Everything else is imported from
- * its file, one at a time, while its sender waits. At most {@link #PREPARED_MAX} stores wait
- * until the core has accepted their message. Beyond that the oldest is deleted, and is imported again from its file if
- * it is needed after all.
+ * its file, one at a time, while its sender waits. At most {@link #PREPARED_MAX} stores wait until the core has
+ * accepted their message. Beyond that the oldest is deleted, and is imported again from its file if it is needed after
+ * all.
  */
 public final class IncomingSnapshots implements ReceivedStores, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);

@@ -35,10 +35,11 @@ import org.slf4j.LoggerFactory;
  * match.
  *
  * <p>The Raft loop calls {@link #send}, which only queues the work. The executor takes the image and, for etcd's
- * format, computes its length; the database is generated while it is sent. The apply and log loops continue meanwhile. Revisions in the
- * image cannot be compacted until it is closed.
+ * format, computes its length; the database is generated while it is sent. The apply and log loops continue meanwhile.
+ * Revisions in the image cannot be compacted until it is closed.
  *
- * <p><b>Damage</b>, whether this member or the receiver finds it, fails the snapshot, but not the member. {@link DamageHandOver} then lets another one send.
+ * <p><b>Damage</b>, whether this member or the receiver finds it, fails the snapshot, but not the member.
+ * {@link DamageHandOver} then lets another one send.
  *
  * <p><b>Bounds.</b> At most {@link #SNAPSHOTS_MAX} members at a time, with one snapshot each. Further snapshots are
  * reported as failed, and the core tries again. Each takes as much memory as a client's backup (see

@@ -3,7 +3,8 @@ package dev.cairn.storage.snapshot;
 import java.io.IOException;
 
 /**
- * The content of an etcd database: buckets and pairs, both sorted. It can be read repeatedly, and is the same each time.
+ * The content of an etcd database: buckets and pairs, both sorted. It can be read repeatedly, and is the same each
+ * time.
  *
  * <p>Implementations hold single pairs in memory, never whole buckets. Confined to one thread.
  */
