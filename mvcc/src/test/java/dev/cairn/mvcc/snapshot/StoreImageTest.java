@@ -101,7 +101,7 @@ class StoreImageTest {
                                 image.release();
                             }
                         }
-                        return null;
+                        return true;
                     }))
                     .isInstanceOf(DamagedStoreException.class)
                     .hasMessageContaining("records");
