@@ -245,10 +245,13 @@ class ClientFaultsTest {
     private void leaveAFrozenMember(ProcessCluster cluster) throws Exception {
         int leader = cluster.awaitLeader();
         ServerProcess follower = cluster.member((leader + 1) % 3);
+        // The client may take four seconds to leave a member that was slow before, and the last renewal may be a
+        // quarter of the TTL old by then.
+        Duration ttl = Duration.ofSeconds(10);
         EtcdClient client = own(EtcdClient.builder()
                 .endpoints(follower.clientUrl())
                 .followMembers(true)
-                .sessionTtl(Duration.ofSeconds(6))
+                .sessionTtl(ttl)
                 .connect());
         BlockingQueue<Boolean> contact = new LinkedBlockingQueue<>();
         client.addQuorumListener(contact::add);
@@ -259,7 +262,7 @@ class ClientFaultsTest {
         follower.signal("STOP");
         try {
             EtcdClient other = connect(cluster.member(leader).clientUrl());
-            other.put("/frozen", "", Duration.ofSeconds(6));
+            other.put("/frozen", "", ttl);
             assertThat(client.get("/frozen")).isPresent();
             assertThat(watch.poll(Duration.ofSeconds(10))).isPresent();
             assertThat(watch.take().get(0).current())
