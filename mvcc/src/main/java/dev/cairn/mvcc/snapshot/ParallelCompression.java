@@ -94,7 +94,7 @@ final class ParallelCompression implements AutoCloseable {
         pendingBytes += filling.bytes;
         waiting.add(filling);
         filling = new Piece(dictionary);
-        // A task may find its piece taken, so tasks would pile up behind helpers that get no CPU.
+        // While the helpers get no CPU, this thread compresses the pieces itself, and their tasks stay in the queue.
         if (helpers != null && helpers.getQueue().size() < threads * PIECES_PER_THREAD) {
             helpers.execute(this::compressNext);
         }
