@@ -14,7 +14,7 @@ import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionRecord;
-import dev.cairn.mvcc.format.RevisionTotals;
+import dev.cairn.mvcc.format.RevisionTable;
 import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.mvcc.view.ReadView;
 import dev.cairn.mvcc.view.SmallTables;
@@ -344,16 +344,16 @@ public final class Compactor {
             List<Candidate> batch = new ArrayList<>();
             boolean full = addCandidates(batch, txn, current, firstPinned);
             int removable = copyForResponses(txn, batch, current.request.revision());
-            RevisionTotals totals = new RevisionTotals(txn);
+            RevisionTable table = new RevisionTable(txn);
             long removed = 0;
             for (Candidate candidate : batch.subList(0, removable)) {
-                removed += remove(txn, totals, candidate, current.request.revision());
+                removed += remove(txn, table, candidate, current.request.revision());
                 ByteString deleted = candidate.tombstoneKey();
                 if (deleted != null && candidate.revision().main() == current.request.revision()) {
                     current.keptTombstoneBytes += deleted.size() + TOMBSTONE_BYTES;
                 }
             }
-            totals.write();
+            table.write();
             current.removed += removed;
             boolean completed = removable == batch.size() && !full && firstPinned > current.request.revision();
             if (completed) {
@@ -452,18 +452,18 @@ public final class Compactor {
         return true;
     }
 
-    private static long remove(WriteTxn txn, RevisionTotals totals, Candidate candidate, long compacted) {
+    private static long remove(WriteTxn txn, RevisionTable table, Candidate candidate, long compacted) {
         long removed = 0;
         Revision previous = candidate.previous();
         if (previous != null) {
             // In a store of format 1 every version is a milestone, and all have step 0.
             boolean milestone = Layout.isAfterMilestone(candidate.step()) || Layout.isMilestone(candidate.step());
-            removed += removeRevision(txn, totals, candidate.id(), previous, milestone);
+            removed += removeRevision(txn, table, candidate.id(), previous, milestone);
         }
         ByteString key = candidate.tombstoneKey();
         if (key != null && candidate.revision().main() < compacted) {
             removed += removeRevision(
-                    txn, totals, candidate.id(), candidate.revision(), Layout.isMilestone(candidate.step()));
+                    txn, table, candidate.id(), candidate.revision(), Layout.isMilestone(candidate.step()));
             ByteBuffer entry = ReadView.IDX.get(txn, key);
             if (entry != null && KeyState.revisionAt(entry).equals(candidate.revision())) {
                 ReadView.IDX.delete(txn, key);
@@ -473,11 +473,11 @@ public final class Compactor {
     }
 
     private static long removeRevision(
-            WriteTxn txn, RevisionTotals totals, Revision id, Revision revision, boolean milestone) {
+            WriteTxn txn, RevisionTable table, Revision id, Revision revision, boolean milestone) {
         if (milestone) {
             txn.delete(Layout.HIST, Layout.histKey(id, revision));
         }
-        return totals.delete(revision) ? 1 : 0;
+        return table.delete(revision) ? 1 : 0;
     }
 
     private void finish(Run completed) {

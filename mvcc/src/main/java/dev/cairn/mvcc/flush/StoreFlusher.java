@@ -701,7 +701,7 @@ public final class StoreFlusher implements Flusher {
             KeyState state = newest.state();
             state.encode(ReadView.IDX.reserve(txn, newest.key(), state.bytes()));
             for (Version version = newest; version != null; version = version.older()) {
-                writeMilestone(version, txn);
+                version.writeMilestone(txn);
             }
             countRow(++rows);
         }
@@ -727,25 +727,12 @@ public final class StoreFlusher implements Flusher {
         RevisionWriter.Batch batch = revisions.begin(txn);
         batch.append(version);
         batch.finish();
-        writeMilestone(version, txn);
+        version.writeMilestone(txn);
     }
 
     private void countRow(int row) {
         if (row % STEP_ROWS == 0) {
             writerSteps.incrementAndGet();
-        }
-    }
-
-    /** The version before this one is now superseded. If it is a milestone, it must be recorded in {@code hist}. */
-    private static void writeMilestone(Version version, WriteTxn txn) {
-        Revision previous = version.previous();
-        if (previous == null || !Layout.isAfterMilestone(version.state().step())) {
-            return;
-        }
-        // A tombstone can be compacted before the version after it is flushed.
-        if (!version.previousTombstone() || txn.get(Layout.REV, Layout.revisionKey(previous)) != null) {
-            txn.reserve(Layout.HIST, Layout.histKey(version.state().id(), previous), 1)
-                    .put((byte) (version.previousTombstone() ? 1 : 0));
         }
     }
 

@@ -104,7 +104,7 @@ public final class Layout {
     /** See {@link DictionaryTable}; absent until a value is compressed. */
     static final byte[] STORE_DICTIONARIES = "dictionaries".getBytes(StandardCharsets.US_ASCII);
 
-    /** See {@link RevisionTotals}; absent until a record has padding. */
+    /** See {@link RevisionTable}; absent until a record has padding. */
     static final byte[] STORE_PADDING = "padding".getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] STORE_DICTIONARY = "dictionary/".getBytes(StandardCharsets.US_ASCII);

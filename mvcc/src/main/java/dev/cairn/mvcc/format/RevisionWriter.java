@@ -44,8 +44,8 @@ public final class RevisionWriter implements AutoCloseable {
 
     /** Starts the writes of one transaction. */
     public Batch begin(WriteTxn txn) {
-        RevisionTotals totals = new RevisionTotals(txn);
-        DictionaryTable dictionaries = totals.dictionaries();
+        RevisionTable table = new RevisionTable(txn);
+        DictionaryTable dictionaries = table.dictionaries();
         if (dictionaries.current() != Dictionary.NONE.id()
                 && dictionaries.current() != compressor.dictionary().id()) {
             // The store was opened or received with a dictionary. Training would slow a member that is catching up.
@@ -54,48 +54,48 @@ public final class RevisionWriter implements AutoCloseable {
         if (pending != null && !dictionaries.isFull()) {
             dictionaries.select(txn, pending);
         }
-        return begin(txn, totals);
+        return begin(txn, table);
     }
 
     /** As {@link #begin(WriteTxn)}, but uses this dictionary from now on, and forgets all samples. */
     public Batch beginWith(WriteTxn txn, Dictionary dictionary) {
-        RevisionTotals totals = new RevisionTotals(txn);
-        DictionaryTable dictionaries = totals.dictionaries();
+        RevisionTable table = new RevisionTable(txn);
+        DictionaryTable dictionaries = table.dictionaries();
         dictionaries.select(txn, dictionary);
         training.restart();
-        return begin(txn, totals);
+        return begin(txn, table);
     }
 
-    private Batch begin(WriteTxn txn, RevisionTotals totals) {
+    private Batch begin(WriteTxn txn, RevisionTable table) {
         pending = null;
-        long current = totals.dictionaries().current();
+        long current = table.dictionaries().current();
         if (compressor.dictionary().id() != current) {
             compressor.close();
             compressor = new Compressor(DictionaryTable.load(txn, current, failure));
         }
-        return new Batch(txn, totals);
+        return new Batch(txn, table);
     }
 
     /** The writes of one transaction. Call {@link #finish} before the commit. */
     public final class Batch {
         private final WriteTxn txn;
-        private final RevisionTotals totals;
+        private final RevisionTable table;
 
-        private Batch(WriteTxn txn, RevisionTotals totals) {
+        private Batch(WriteTxn txn, RevisionTable table) {
             this.txn = txn;
-            this.totals = totals;
+            this.table = table;
         }
 
         /** Writes a version that is newer than all stored ones. */
         public void append(Version version) {
             ByteBuffer compressed = compresses ? compressor.compress(version.keyValue()) : null;
             if (compressed == null) {
-                RevisionRecord.encode(version, totals.append(version.revision(), RevisionRecord.bytes(version)));
+                RevisionRecord.encode(version, table.append(version.revision(), RevisionRecord.bytes(version)));
                 return;
             }
-            totals.dictionaries().added(compressed);
+            table.dictionaries().added(compressed);
             ByteBuffer to =
-                    totals.append(version.revision(), RevisionRecord.headBytes(version) + compressed.remaining());
+                    table.append(version.revision(), RevisionRecord.headBytes(version) + compressed.remaining());
             RevisionRecord.encodeHead(version, to);
             to.put(compressed);
             training.offer(version.keyValue());
@@ -113,9 +113,9 @@ public final class RevisionWriter implements AutoCloseable {
                 return;
             }
             byte[] head = new byte[before.position()];
-            totals.removed(record);
-            totals.added(head.length + after.remaining());
-            totals.dictionaries().added(after);
+            table.removed(record);
+            table.added(head.length + after.remaining());
+            table.dictionaries().added(after);
             record.get(0, head);
             txn.reserve(Layout.REV, key, head.length + after.remaining())
                     .put(head)
@@ -124,7 +124,7 @@ public final class RevisionWriter implements AutoCloseable {
 
         /** Returns whether the batch has changed a dictionary or a compressed record. */
         public boolean finish() {
-            return totals.write();
+            return table.write();
         }
     }
 

@@ -3,6 +3,7 @@ package dev.cairn.mvcc.format;
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.Revision;
+import dev.cairn.mvcc.backend.WriteTxn;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,17 @@ public record Version(
             version = version.older;
         }
         return version;
+    }
+
+    /** The previous version is now superseded. If it is a milestone, this records it in {@code hist}. */
+    public void writeMilestone(WriteTxn txn) {
+        if (previous == null || !Layout.isAfterMilestone(state.step())) {
+            return;
+        }
+        // A tombstone can be compacted before the version after it is flushed.
+        if (!previousTombstone || txn.get(Layout.REV, Layout.revisionKey(previous)) != null) {
+            txn.reserve(Layout.HIST, Layout.histKey(state.id(), previous), 1).put((byte) (previousTombstone ? 1 : 0));
+        }
     }
 
     /**

@@ -9,7 +9,7 @@ import dev.cairn.mvcc.backend.WriteTxn;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.Layout;
 import dev.cairn.mvcc.format.RevisionRecord;
-import dev.cairn.mvcc.format.RevisionTotals;
+import dev.cairn.mvcc.format.RevisionTable;
 import dev.cairn.mvcc.format.Version;
 import dev.cairn.mvcc.overlay.OverlayGeneration;
 import dev.cairn.mvcc.view.ReadView;
@@ -90,9 +90,9 @@ public final class PartialEntryCleanup {
                     return;
                 }
                 long firstMain = first.getLong(0);
-                RevisionTotals totals = new RevisionTotals(txn);
-                more = rollBackSome(txn, totals, firstMain, versionsAtOnce);
-                totals.write();
+                RevisionTable table = new RevisionTable(txn);
+                more = rollBackSome(txn, table, firstMain, versionsAtOnce);
+                table.write();
                 if (!more) {
                     finish(txn);
                 }
@@ -101,7 +101,7 @@ public final class PartialEntryCleanup {
         }
     }
 
-    private static boolean rollBackSome(WriteTxn txn, RevisionTotals totals, long first, int versionsAtOnce) {
+    private static boolean rollBackSome(WriteTxn txn, RevisionTable table, long first, int versionsAtOnce) {
         for (int i = 0; i < versionsAtOnce; i++) {
             Revision revision;
             RevisionRecord record;
@@ -113,7 +113,7 @@ public final class PartialEntryCleanup {
                 record = RevisionRecord.decode(revision, cursor.value());
             }
             restoreIndex(txn, revision, record);
-            totals.delete(revision);
+            table.delete(revision);
         }
         return true;
     }

@@ -18,7 +18,7 @@ import dev.cairn.mvcc.format.ChecksummedBackend;
 import dev.cairn.mvcc.format.EtcdRevision;
 import dev.cairn.mvcc.format.KeyState;
 import dev.cairn.mvcc.format.Layout;
-import dev.cairn.mvcc.format.RevisionTotals;
+import dev.cairn.mvcc.format.RevisionTable;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.format.Version;
 import dev.cairn.mvcc.index.BufferedIndex;
@@ -214,7 +214,7 @@ public final class StoreLoader implements StoreStreamReader.Visitor, AutoCloseab
             for (Row row : pairs) {
                 SmallTables.write(txn, SmallTables.stored(row.table()), row.key(), row.value());
             }
-            RevisionTotals records = new RevisionTotals(txn);
+            RevisionTable records = new RevisionTable(txn);
             batch.forEach(stored -> write(txn, records, stored));
             records.write();
             txn.commit();
@@ -224,22 +224,20 @@ public final class StoreLoader implements StoreStreamReader.Visitor, AutoCloseab
         batchBytes = 0;
     }
 
-    private void write(WriteTxn txn, RevisionTotals records, Stored stored) {
+    private void write(WriteTxn txn, RevisionTable records, Stored stored) {
         ImportedRevision each = stored.revision();
         KeyState before = each.key().isEmpty() ? mark : newest(txn, each.key());
         KeyState state = each.state(before);
         Revision previous = before == null ? null : before.revision();
         boolean wasDeleted = before != null && before.tombstone();
-        records.appendStored(
-                new Version(each.key(), state, each.keyValue(), previous, wasDeleted, null), stored.dictionary());
+        Version version = new Version(each.key(), state, each.keyValue(), previous, wasDeleted, null);
+        records.appendStored(version, stored.dictionary());
         if (each.key().isEmpty()) {
             mark = state;
             return;
         }
         state.encode(ReadView.IDX.reserve(txn, each.key(), state.bytes()));
-        if (previous != null && Layout.isAfterMilestone(state.step())) {
-            txn.reserve(Layout.HIST, Layout.histKey(state.id(), previous), 1).put((byte) (wasDeleted ? 1 : 0));
-        }
+        version.writeMilestone(txn);
         boolean lived = before != null && !wasDeleted;
         keys += (state.tombstone() ? 0 : 1) - (lived ? 1 : 0);
         hash += ContentHash.ofKey(txn, state) - ContentHash.ofKey(txn, before);

@@ -55,18 +55,13 @@ public final class StoreStream {
         }
     }
 
-    static int checksum(long number, byte[] bytes, int from, int to) {
+    /** Does not move the parts. */
+    static int checksum(long number, ByteBuffer... parts) {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(Long.BYTES).putLong(number).array());
-        crc.update(bytes, from, to - from);
+        for (ByteBuffer part : parts) {
+            crc.update(part.duplicate());
+        }
         return (int) crc.getValue();
-    }
-
-    /** The buffer, which is being filled, or a copy of it with room for this many further bytes. */
-    static ByteBuffer withRoom(ByteBuffer buffer, int bytes) {
-        return buffer.remaining() >= bytes
-                ? buffer
-                : ByteBuffer.allocate(Math.addExact(buffer.position(), Math.max(bytes, buffer.position() / 2)))
-                        .put(buffer.flip());
     }
 }

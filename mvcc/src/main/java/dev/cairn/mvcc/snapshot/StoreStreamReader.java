@@ -46,7 +46,7 @@ public final class StoreStreamReader {
 
     /** Takes the next bytes, and moves the buffer to its end. */
     public void write(ByteBuffer bytes) throws IOException {
-        pending = StoreStream.withRoom(pending, bytes.remaining()).put(bytes).flip();
+        pending = PendingBytes.withRoom(pending, bytes.remaining()).put(bytes).flip();
         if (!begun && pending.remaining() >= Long.BYTES) {
             begun = true;
             if (pending.getLong() != StoreStream.MAGIC) {
@@ -85,7 +85,7 @@ public final class StoreStreamReader {
         byte[] key = new byte[pending.getInt()];
         byte[] value = new byte[pending.getInt()];
         pending.get(key).get(value);
-        if (StoreStream.checksum(frames, pending.array(), start, pending.position()) != pending.getInt()) {
+        if (StoreStream.checksum(frames, pending.slice(start, pending.position() - start)) != pending.getInt()) {
             throw invalid("checksum mismatch");
         }
         switch (kind) {

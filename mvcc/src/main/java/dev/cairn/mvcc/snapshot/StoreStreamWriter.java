@@ -16,12 +16,10 @@ public final class StoreStreamWriter {
     private final StoreImage image;
     private final Iterator<StoreImage.Bucket> tables;
 
-    /** The bytes that were generated and not taken yet. */
-    private ByteBuffer pending = number(StoreStream.MAGIC);
+    private final PendingBytes pending = new PendingBytes(this::generate);
 
     private long frames;
     private long dictionaryId = Dictionary.NONE.id();
-    private boolean ended;
 
     public StoreStreamWriter(StoreImage image) {
         this.image = image;
@@ -31,19 +29,13 @@ public final class StoreStreamWriter {
 
     /** Fills the buffer with the next bytes. The buffer is not filled completely only at the end of the stream. */
     public void fill(ByteBuffer to) {
-        while (to.hasRemaining() && (pending.hasRemaining() || !ended)) {
-            if (!pending.hasRemaining()) {
-                pending.clear();
-                generate();
-                pending.flip();
-            }
-            int count = Math.min(pending.remaining(), to.remaining());
-            to.put(pending.array(), pending.position(), count);
-            pending.position(pending.position() + count);
-        }
+        pending.fill(to);
     }
 
-    private void generate() {
+    private boolean generate() {
+        if (frames == 0) {
+            pending.write(number(StoreStream.MAGIC));
+        }
         if (tables.hasNext()) {
             StoreImage.Bucket table = tables.next();
             frame(StoreStream.BUCKET, ByteBuffer.wrap(table.name().getBytes(UTF_8)), EMPTY);
@@ -55,8 +47,9 @@ public final class StoreStreamWriter {
                     StoreStream.END,
                     EMPTY,
                     image.hash().isPresent() ? number(image.hash().getAsLong()) : EMPTY);
-            ended = true;
+            return false;
         }
+        return true;
     }
 
     private void revision(byte[] key, ByteBuffer stored, Dictionary dictionary) {
@@ -71,12 +64,13 @@ public final class StoreStreamWriter {
     }
 
     private void frame(byte kind, ByteBuffer key, ByteBuffer value) {
-        pending = StoreStream.withRoom(
-                pending, StoreStream.HEAD_BYTES + key.remaining() + value.remaining() + StoreStream.CHECKSUM_BYTES);
-        int start = pending.position();
-        pending.put(kind).putInt(key.remaining()).putInt(value.remaining());
-        pending.put(key.duplicate()).put(value.duplicate());
-        pending.putInt(StoreStream.checksum(frames++, pending.array(), start, pending.position()));
+        ByteBuffer head = ByteBuffer.allocate(StoreStream.HEAD_BYTES);
+        head.put(kind).putInt(key.remaining()).putInt(value.remaining()).flip();
+        int checksum = StoreStream.checksum(frames++, head, key, value);
+        pending.write(head);
+        pending.write(key.duplicate());
+        pending.write(value.duplicate());
+        pending.write(ByteBuffer.allocate(StoreStream.CHECKSUM_BYTES).putInt(0, checksum));
     }
 
     private static ByteBuffer number(long value) {

@@ -10,7 +10,7 @@ import dev.cairn.mvcc.backend.Backend;
 import dev.cairn.mvcc.backend.ReadTxn;
 import dev.cairn.mvcc.format.DictionaryTable;
 import dev.cairn.mvcc.format.RevisionReader;
-import dev.cairn.mvcc.format.RevisionTotals;
+import dev.cairn.mvcc.format.RevisionTable;
 import dev.cairn.mvcc.format.StoreFailure;
 import dev.cairn.mvcc.index.BufferedIndex;
 import dev.cairn.mvcc.index.KeyCounts;
@@ -128,7 +128,7 @@ public final class StoreState {
         return savedBytes;
     }
 
-    /** See {@link RevisionTotals}. */
+    /** See {@link RevisionTable}. */
     public long paddingBytes() {
         return paddingBytes;
     }
@@ -137,7 +137,7 @@ public final class StoreState {
     public void refreshTotals() {
         try (ReadTxn txn = backend().read()) {
             savedBytes = DictionaryTable.read(txn).savedBytes();
-            paddingBytes = RevisionTotals.paddingBytes(txn);
+            paddingBytes = RevisionTable.paddingBytes(txn);
         }
     }
 

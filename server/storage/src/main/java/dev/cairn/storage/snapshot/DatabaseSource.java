@@ -7,11 +7,11 @@ import dev.cairn.bbolt.BoltWriter;
 import dev.cairn.mvcc.KeyRange;
 import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.accounting.QuotaRows;
+import dev.cairn.mvcc.snapshot.PendingBytes;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.TreeMap;
@@ -29,11 +29,11 @@ final class DatabaseSource implements AutoCloseable {
     private final List<StoreImage.Bucket> buckets;
     private final long bootstrapId;
     private final BoltPlan plan = new BoltPlan(BoltFormat.DEFAULT_PAGE_BYTES);
-    private final PendingBytes pending = new PendingBytes();
+    private final PendingBytes pending = new PendingBytes(this::write);
     private int bucket;
     private boolean insideRevisions;
     private boolean planned;
-    private boolean finished;
+
     private @Nullable BoltWriter writer;
 
     /**
@@ -95,49 +95,6 @@ final class DatabaseSource implements AutoCloseable {
                         .toList());
     }
 
-    /** The bytes that have been written but not yet taken. */
-    private static final class PendingBytes implements WritableByteChannel {
-        private ByteBuffer bytes = ByteBuffer.allocate(1 << 20);
-
-        private int taken;
-
-        int size() {
-            return bytes.position() - taken;
-        }
-
-        @Override
-        public int write(ByteBuffer from) {
-            int count = from.remaining();
-            if (count > bytes.remaining()) {
-                int wanted = Math.addExact(bytes.position(), count);
-                bytes = ByteBuffer.allocate(
-                                Math.max(wanted, (int) Math.min(Integer.MAX_VALUE - 8L, 2L * bytes.capacity())))
-                        .put(bytes.flip());
-            }
-            bytes.put(from);
-            return count;
-        }
-
-        /** Moves as many bytes as there are, or as fit. */
-        void take(ByteBuffer to) {
-            int count = Math.min(size(), to.remaining());
-            to.put(bytes.array(), taken, count);
-            taken += count;
-            if (size() == 0) {
-                bytes.clear();
-                taken = 0;
-            }
-        }
-
-        @Override
-        public boolean isOpen() {
-            return true;
-        }
-
-        @Override
-        public void close() {}
-    }
-
     /** Receives the names of buckets and the pairs. */
     private interface Target {
         void bucket(byte[] name) throws IOException;
@@ -185,15 +142,10 @@ final class DatabaseSource implements AutoCloseable {
 
     /** Fills the buffer with the next bytes. The buffer is not filled completely only at the end of the file. */
     void fill(ByteBuffer to) {
-        while (to.hasRemaining() && (pending.size() > 0 || !finished)) {
-            if (pending.size() == 0) {
-                write();
-            }
-            pending.take(to);
-        }
+        pending.fill(to);
     }
 
-    private void write() {
+    private boolean write() {
         try {
             BoltWriter open = writer;
             if (open == null) {
@@ -220,8 +172,8 @@ final class DatabaseSource implements AutoCloseable {
             image.release();
             if (!more) {
                 out.finish();
-                finished = true;
             }
+            return more;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

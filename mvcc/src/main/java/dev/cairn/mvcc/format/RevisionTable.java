@@ -8,8 +8,9 @@ import dev.cairn.mvcc.compression.Dictionary;
 import java.nio.ByteBuffer;
 
 /**
- * The totals that the store keeps of the records in {@code rev}: what compression saves, and their padding. Read at the
- * start of a transaction that adds or removes records, and written at its end. Confined to the transaction's thread.
+ * The table {@code rev} as one transaction changes it, with the totals that the store keeps of its records: what
+ * compression saves, and their padding. The totals are read at the start of the transaction, and written at its end.
+ * Confined to the transaction's thread.
  *
  * <p><b>Padding</b> is the unused end of the last page of a long record. etcd wastes less of it, so it must not count
  * against the quota. For example, a value of 4,100 bytes takes two pages here, and one and a half in etcd.
@@ -18,7 +19,7 @@ import java.nio.ByteBuffer;
  * such a build has written, and too high by that of the records that it has removed after a downgrade. It never falls
  * below zero. A received or restored snapshot makes it exact again.
  */
-public final class RevisionTotals {
+public final class RevisionTable {
     private final WriteTxn txn;
     private final DictionaryTable dictionaries;
     private final long storedPaddingBytes;
@@ -27,7 +28,7 @@ public final class RevisionTotals {
     /** Whether any record may count in a total. If none does, a record can be deleted without being read. */
     private boolean anyCounted;
 
-    public RevisionTotals(WriteTxn txn) {
+    public RevisionTable(WriteTxn txn) {
         this.txn = txn;
         this.dictionaries = DictionaryTable.read(txn);
         this.storedPaddingBytes = paddingBytes(txn);
