@@ -7,10 +7,12 @@ import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
+import dev.cairn.mvcc.Table;
 import dev.cairn.mvcc.backend.BackendException;
 import dev.cairn.mvcc.backend.lmdb.LmdbBackend;
 import dev.cairn.mvcc.backend.lmdb.PageCheck;
 import dev.cairn.mvcc.snapshot.StoreCopies;
+import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.snapshot.StoreReplacement;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
@@ -25,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -116,6 +119,55 @@ class DamagedPagesTest {
         }
     }
 
+    /**
+     * Goal: no copy of a store lacks records in silence. Method: one page after the other counts too few nodes, which
+     * hides its last records or children although all checksums match.
+     */
+    @Test
+    void shouldCopyAllRecordsOrReportDamage() throws Exception {
+        Random random = new Random(Seed.choose());
+        byte[] whole = intact();
+        List<String> expected = copy(whole);
+        int found = 0;
+        for (int page :
+                IntStream.concat(pages(whole, LEAF), pages(whole, BRANCH)).toArray()) {
+            // LMDB ends the process at a branch with one child.
+            int least = order(whole).getChar(page + 10) == BRANCH ? 2 : 1;
+            if (nodes(whole, page) <= least) {
+                continue;
+            }
+            byte[] file = whole.clone();
+            int nodes = random.nextInt(least, nodes(whole, page));
+            order(file).putChar(page + 12, (char) (16 + 2 * nodes));
+            try {
+                assertThat(copy(file))
+                        .as("page %d with %d nodes", page / PAGE_BYTES, nodes)
+                        .isEqualTo(expected);
+            } catch (DamagedStoreException e) {
+                found++;
+            }
+        }
+        assertThat(found).isGreaterThan(10);
+    }
+
+    /** The buckets and keys that a snapshot, a backup or another member would get. */
+    private List<String> copy(byte[] file) throws IOException {
+        List<String> content = new ArrayList<>();
+        Consumer<StoreImage.Pair> add =
+                pair -> content.add(ByteString.copyFrom(pair.key()).toStringUtf8());
+        try (MvccStore store = open(place(file));
+                StoreImage image = store.image()) {
+            for (StoreImage.Bucket bucket : image.buckets()) {
+                content.add(bucket.name());
+                bucket.pairs().forEach(add);
+            }
+            while (image.next(add)) {
+                image.release();
+            }
+        }
+        return content;
+    }
+
     @Test
     void shouldFindATruncatedFile() throws Exception {
         byte[] file = intact();
@@ -179,6 +231,10 @@ class DamagedPagesTest {
     private byte[] intact() throws IOException, KvException {
         Path place = directory.resolve("intact");
         try (MvccStore store = open(place)) {
+            for (int i = 0; i < 200; i++) {
+                ByteString name = ByteString.copyFromUtf8("user-" + i + (i % 20 == 0 ? "-".repeat(700) : ""));
+                store.put(Table.AUTH_USERS, name, name);
+            }
             compact(store, write(store, new Random(1), 0, 300));
             store.defragment();
         }
@@ -264,6 +320,7 @@ class DamagedPagesTest {
                         .setValue(ByteString.copyFrom(value))
                         .build());
             }
+
             store.applied(index + i, 1);
         }
         store.flusher().flush();

@@ -1,12 +1,9 @@
 package dev.cairn.mvcc.snapshot;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.BucketVisitor;
-import dev.cairn.mvcc.DamagedStoreException;
 import dev.cairn.mvcc.HistoryHolder;
 import dev.cairn.mvcc.KvException;
 import dev.cairn.mvcc.StoreOptions;
@@ -17,10 +14,6 @@ import dev.cairn.mvcc.view.CompactionPins;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
 import dev.cairn.testing.Seed;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -30,9 +23,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Goal: an image contains the store at one moment. Method: compare an earlier export with the image after further
@@ -69,42 +59,6 @@ class StoreImageTest {
                     .build());
         } catch (KvException e) {
             throw new AssertionError(e);
-        }
-    }
-
-    /** A leaf page that counts too few nodes hides its last records, and all checksums still match. */
-    @ParameterizedTest
-    @ValueSource(strings = {"old revision", "alarm"})
-    void shouldFailIfADamagedPageHidesRecords(String marker, @TempDir Path directory) throws Exception {
-        try (MvccStore written = MvccStore.open(StoreOptions.lmdb(directory, 0))) {
-            for (int i = 0; i < 600; i++) {
-                ByteString value = ByteString.copyFromUtf8("old revision " + i + "!");
-                written.put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("key"))
-                        .setValue(value)
-                        .build());
-                written.put(Table.ALARM, ByteString.copyFromUtf8("alarm " + i + "!"), ByteString.EMPTY);
-            }
-            written.applied(1, 3);
-        }
-        Path file = directory.resolve("data.mdb");
-        ByteBuffer pages = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
-        int pageBytes = pages.getInt(40);
-        int lower = new String(pages.array(), ISO_8859_1).indexOf(marker + " 300!") / pageBytes * pageBytes + 12;
-        Files.write(
-                file, pages.putShort(lower, (short) (pages.getShort(lower) - 4)).array());
-
-        try (MvccStore damaged = MvccStore.open(StoreOptions.lmdb(directory, 0))) {
-            assertThatThrownBy(() -> damaged.toleratingDamage(() -> {
-                        try (StoreImage image = damaged.image()) {
-                            while (image.next(pair -> {})) {
-                                image.release();
-                            }
-                        }
-                        return true;
-                    }))
-                    .isInstanceOf(DamagedStoreException.class)
-                    .hasMessageContaining("records");
         }
     }
 
