@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.cairn.files.DiskReserve;
 import dev.cairn.it.process.Command;
 import dev.cairn.it.process.Programs;
 import dev.cairn.it.process.ServerProcess;
@@ -74,7 +75,7 @@ class RestoreCrashTest {
     @BeforeEach
     void writeDatabase() throws IOException {
         file = directory.resolve("large.db");
-        DatabaseWriter.write(new Content(), file, WorkProgress.UNSEEN);
+        DatabaseWriter.write(new Content(), file, DiskReserve.none(), WorkProgress.UNSEEN);
     }
 
     private List<String> restore(Path target, String... more) {

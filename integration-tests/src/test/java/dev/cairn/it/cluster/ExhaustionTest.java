@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -81,6 +82,30 @@ class ExhaustionTest {
                 putMegabytes(client, "c", 2);
             }
         }
+    }
+
+    @Test
+    void shouldNameTheDiskThatARestoreWouldFill() throws Exception {
+        MountNamespace.assumeAvailable(directory);
+        Path snapshot = directory.resolve("snapshot.db");
+        try (ServerProcess server = ServerProcess.prepare(ours(), directory)) {
+            server.start();
+            try (StubClient client = StubClient.retrying(server)) {
+                putMegabytes(client, "a", 10);
+            }
+            server.ctl("snapshot", "save", snapshot.toString()).success();
+        }
+        Path disk = Files.createDirectory(directory.resolve("disk"));
+
+        assertThat(restoreOnto(disk, "8m", snapshot).err())
+                .containsPattern(Pattern.quote(disk.toString()) + "\\S*: no space left on device");
+        restoreOnto(disk, "80m", snapshot).success();
+    }
+
+    private static Command.Result restoreOnto(Path disk, String size, Path snapshot) {
+        String etcdutl = ours().resolveSibling("etcdutl").toString();
+        String[] restore = {etcdutl, "snapshot", "restore", snapshot.toString(), "--data-dir=" + disk.resolve("data")};
+        return Command.run(MountNamespace.command("-t tmpfs -o size=" + size, disk, restore), LIMIT);
     }
 
     private static void putMegabytes(StubClient client, String prefix, int count) {

@@ -6,6 +6,7 @@ import dev.cairn.backup.archive.Target;
 import dev.cairn.backup.destination.BackupSource;
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
+import dev.cairn.files.DiskReserve;
 import dev.cairn.files.RegularFiles;
 import dev.cairn.json.JsonWriter;
 import dev.cairn.member.membership.Cluster;
@@ -113,7 +114,8 @@ final class BackupExportCommand implements Callable<Integer> {
                     .view()
                     .voters();
             SnapshotRestore raising = new SnapshotRestore(members, 0, 0, source.revisionBump(0));
-            bytes = DatabaseWriter.write(raising.restored(content), part, progress);
+            DiskReserve reserve = DiskReserve.before(part.toAbsolutePath().resolveSibling("."), content.bytes());
+            bytes = DatabaseWriter.write(raising.restored(content), part, reserve, progress);
         }
         Files.write(part, DatabaseFile.sha256(part, bytes, progress), StandardOpenOption.APPEND);
         RegularFiles.sync(part);

@@ -2,6 +2,7 @@ package dev.cairn.etcdutl;
 
 import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
+import dev.cairn.files.DiskReserve;
 import dev.cairn.member.housekeeping.Defragmentation;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.storage.directory.StoppedMember;
@@ -74,7 +75,8 @@ final class DefragCommand implements Callable<Integer> {
         Files.deleteIfExists(copy);
         try (ProgressLine progress = new ProgressLine(spec.commandLine().getErr());
                 DatabaseFile content = DatabaseFile.open(database, true, progress)) {
-            DatabaseWriter.write(content, copy, progress);
+            // No member runs on this directory, and the copy may be the only way to free its disk.
+            DatabaseWriter.write(content, copy, DiskReserve.none(), progress);
         } catch (IOException e) {
             Files.deleteIfExists(copy);
             throw e;

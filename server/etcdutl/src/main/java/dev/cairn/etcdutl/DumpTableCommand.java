@@ -7,6 +7,7 @@ import dev.cairn.bbolt.BoltFile;
 import dev.cairn.mvcc.snapshot.StoreImage;
 import dev.cairn.mvcc.store.MvccStore;
 import dev.cairn.storage.directory.StoppedMember;
+import dev.cairn.storage.snapshot.DatabaseFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
@@ -92,7 +93,7 @@ final class DumpTableCommand implements Callable<Integer> {
     }
 
     private boolean ofFile(Path path) throws Exception {
-        try (BoltFile file = BoltFile.open(path)) {
+        try (BoltFile file = DatabaseFile.openPages(path)) {
             BoltBucket bucket = file.root().bucket(table);
             if (bucket == null) {
                 throw noSuchTable();

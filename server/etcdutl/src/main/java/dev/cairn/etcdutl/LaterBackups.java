@@ -9,6 +9,7 @@ import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.storage.directory.RestoreNote;
 import dev.cairn.storage.install.DatabaseTables;
+import dev.cairn.storage.snapshot.DatabaseFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -65,7 +66,7 @@ final class LaterBackups implements MemberRestore.Hindsight {
     /** Of a bucket and a directory, the one that reaches further counts. */
     private void compare(BackupSource place, Path file, RestoreNote note) throws IOException {
         Path scratch = Files.createTempDirectory("cairn-backup-");
-        try (BoltFile database = BoltFile.open(file);
+        try (BoltFile database = DatabaseFile.openPages(file);
                 ProgressLine progress = new ProgressLine(err)) {
             BranchChoice backups = place.openUnlessEmpty(scratch, progress)
                     .filter(branches -> branches.knows(note.branch()))

@@ -29,8 +29,8 @@ record SnapshotStatus(int hash, long revision, int keys, long bytes, String vers
 
     /** Reads the whole file. */
     static SnapshotStatus of(Path path) throws IOException {
-        DatabaseFile.refuseStream(path);
-        try (BoltFile file = BoltFile.open(path)) {
+
+        try (BoltFile file = DatabaseFile.openPages(path)) {
             file.check();
             Reading reading = new Reading(path);
             BoltCursor buckets = file.root().cursor();

@@ -27,12 +27,7 @@ public final class DatabaseCheck {
 
     /** @return the last entry that the file includes; empty when it cannot be determined */
     public static Optional<AppliedState> run(Path path, Findings findings) {
-        try {
-            DatabaseFile.refuseStream(path);
-        } catch (IOException e) {
-            findings.problem(String.valueOf(e.getMessage()));
-            return Optional.empty();
-        }
+
         try {
             if (DatabaseFile.hasHash(path)) {
                 DatabaseFile.checkHash(path, findings);
@@ -43,7 +38,7 @@ public final class DatabaseCheck {
         } catch (IOException e) {
             findings.problem(path + ": " + e.getMessage());
         }
-        try (BoltFile file = BoltFile.open(path)) {
+        try (BoltFile file = DatabaseFile.openPages(path)) {
             findings.at("pages", 0, file.sizeBytes());
             file.check();
             if (file.label() != 0) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.bbolt.BoltFile;
 import dev.cairn.mvcc.Table;
 import dev.cairn.storage.install.DatabaseTables;
+import dev.cairn.storage.snapshot.DatabaseFile;
 import dev.cairn.storage.snapshot.TableSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,7 +42,7 @@ public record RestoreNote(Duration leaseWait, long branch, long revision, boolea
 
     /** The note of a snapshot file; empty unless it is an exported point in time. */
     public static Optional<RestoreNote> in(Path snapshot) throws IOException {
-        try (BoltFile file = BoltFile.open(snapshot)) {
+        try (BoltFile file = DatabaseFile.openPages(snapshot)) {
             return Optional.ofNullable(new DatabaseTables(file).get(Table.META, KEY))
                     .flatMap(row -> decode(row.asReadOnlyByteBuffer()));
         }

@@ -2,6 +2,7 @@ package dev.cairn.storage.directory;
 
 import com.google.common.collect.Comparators;
 import dev.cairn.files.Directories;
+import dev.cairn.files.DiskReserve;
 import dev.cairn.files.RegularFiles;
 import dev.cairn.member.membership.Cluster;
 import dev.cairn.member.membership.ConfStateFormat;
@@ -240,6 +241,7 @@ public final class RestoredDirectory {
             bytes = DatabaseWriter.write(
                     new SnapshotRestore(members, index, term, content.revisionBump(revisionBump)).restored(opened),
                     snap.resolve("db"),
+                    DiskReserve.before(dataDir, opened.bytes()),
                     progress);
             leaseWait = opened.note().map(RestoreNote::leaseWait).orElse(Duration.ZERO);
         }

@@ -58,11 +58,10 @@ public final class DatabaseFile implements TableSource, AutoCloseable {
      *     database of an etcd release that this release supports
      */
     public static DatabaseFile open(Path path, boolean withoutHash, WorkProgress progress) throws IOException {
-        refuseStream(path);
         if (!withoutHash) {
             checkHash(path, progress);
         }
-        BoltFile file = BoltFile.open(path, PAIR_BYTES_MAX);
+        BoltFile file = openPages(path);
         try {
             checkContent(path, file);
             return new DatabaseFile(path, file);
@@ -72,8 +71,13 @@ public final class DatabaseFile implements TableSource, AutoCloseable {
         }
     }
 
-    /** @throws IOException when the file is one that only the member which has received it can use */
-    public static void refuseStream(Path path) throws IOException {
+    /** Opens the pages of a file that an operator has named, without a look at its checksum and its buckets. */
+    public static BoltFile openPages(Path path) throws IOException {
+        refuseStream(path);
+        return BoltFile.open(path, PAIR_BYTES_MAX);
+    }
+
+    private static void refuseStream(Path path) throws IOException {
         if (Files.isRegularFile(path) && StoreStream.isFile(path)) {
             throw new IOException(path + " is no database of etcd, but a store that another member has sent; start this"
                     + " member, or use 'etcdutl check' or 'etcdutl recover' on its data directory");
@@ -100,6 +104,7 @@ public final class DatabaseFile implements TableSource, AutoCloseable {
      * @throws IOException with etcd's message when the checksum is missing
      */
     public static byte[] storedHash(Path path) throws IOException {
+        refuseStream(path);
         if (!hasHash(path)) {
             throw new IOException("snapshot missing hash but --skip-hash-check=false");
         }

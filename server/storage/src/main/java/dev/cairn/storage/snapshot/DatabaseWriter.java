@@ -2,6 +2,7 @@ package dev.cairn.storage.snapshot;
 
 import dev.cairn.bbolt.BoltFormat;
 import dev.cairn.bbolt.BoltWriter;
+import dev.cairn.files.DiskReserve;
 import dev.cairn.files.RegularFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -26,15 +27,16 @@ public final class DatabaseWriter {
      * Writes the content durably.
      *
      * @param file must not exist
+     * @param reserve what the file leaves of its disk
      * @return the length of the file
      */
-    public static long write(TableSource content, Path file, WorkProgress progress) throws IOException {
-
+    public static long write(TableSource content, Path file, DiskReserve reserve, WorkProgress progress)
+            throws IOException {
         try (FileChannel channel =
                 RegularFiles.openPrivate(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
             BoltWriter writer = BoltWriter.withoutPlan(Channels.newChannel(out), BoltFormat.DEFAULT_PAGE_BYTES);
-            content.visit(new Writing(writer, content.bytes(), progress));
+            content.visit(new Writing(writer, content.bytes(), reserve, progress));
             ByteBuffer metaPages = writer.finish();
             out.flush();
             RegularFiles.writeFully(channel.position(0), metaPages);
@@ -54,11 +56,13 @@ public final class DatabaseWriter {
 
         private final BoltWriter writer;
         private final long all;
+        private final DiskReserve reserve;
         private final WorkProgress progress;
         private long done;
         private long reportedAt;
 
-        Writing(BoltWriter writer, long all, WorkProgress progress) {
+        Writing(BoltWriter writer, long all, DiskReserve reserve, WorkProgress progress) {
+            this.reserve = reserve;
             this.writer = writer;
             this.all = all;
             this.progress = progress;
@@ -71,8 +75,10 @@ public final class DatabaseWriter {
 
         @Override
         public void pair(byte[] key, byte[] value) throws IOException {
+            long bytes = PAIR_OVERHEAD_BYTES + (long) key.length + value.length;
+            reserve.take(bytes);
             writer.pair(ByteBuffer.wrap(key), ByteBuffer.wrap(value));
-            done += PAIR_OVERHEAD_BYTES + (long) key.length + value.length;
+            done += bytes;
             if (done - reportedAt >= REPORT_EVERY_BYTES) {
                 reportedAt = done;
                 progress.at("writing", Math.min(done, all), all);

@@ -24,6 +24,7 @@ import dev.cairn.raft.message.SnapshotMetadata;
 import dev.cairn.storage.directory.EtcdDirectory;
 import dev.cairn.storage.directory.StoreFacts;
 import dev.cairn.storage.snapshot.DatabaseFile;
+import dev.cairn.storage.snapshot.DatabaseHash;
 import dev.cairn.storage.snapshot.WorkProgress;
 import dev.cairn.wal.SnapStore;
 import dev.cairn.wal.WalListener;
@@ -393,6 +394,8 @@ class StoreRecoveryTest {
 
         assertThatThrownBy(this::open).isInstanceOf(StopException.class).hasMessageContaining(received.toString());
         assertThatThrownBy(() -> DatabaseFile.open(received, false, WorkProgress.UNSEEN))
+                .hasMessageContaining("a store that another member has sent");
+        assertThatThrownBy(() -> DatabaseHash.of(received, 0, WorkProgress.UNSEEN))
                 .hasMessageContaining("a store that another member has sent");
     }
 

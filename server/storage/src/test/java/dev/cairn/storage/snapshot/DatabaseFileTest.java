@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.cairn.files.DiskReserve;
 import dev.cairn.mvcc.KvException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +43,7 @@ class DatabaseFileTest {
         }
         content.with("meta", "consistent_index", number(5)).with("meta", "storageVersion", "3.7.0");
         database = directory.resolve("db");
-        DatabaseWriter.write(content, database, WorkProgress.UNSEEN);
+        DatabaseWriter.write(content, database, DiskReserve.none(), WorkProgress.UNSEEN);
         bytes = Files.readAllBytes(database);
     }
 
@@ -91,12 +92,14 @@ class DatabaseFileTest {
     @Test
     void shouldRefuseDatabasesOfOtherPrograms() throws Exception {
         Path other = directory.resolve("other");
-        DatabaseWriter.write(new MemoryTables().with("key", revision(2, 0), ""), other, WorkProgress.UNSEEN);
+        DatabaseWriter.write(
+                new MemoryTables().with("key", revision(2, 0), ""), other, DiskReserve.none(), WorkProgress.UNSEEN);
         assertThatThrownBy(() -> read(other, true)).hasMessageContaining("missing bucket meta");
         Path newer = directory.resolve("newer");
         DatabaseWriter.write(
                 new MemoryTables().with("key", revision(2, 0), "").with("meta", "storageVersion", "3.8.0"),
                 newer,
+                DiskReserve.none(),
                 WorkProgress.UNSEEN);
         assertThatThrownBy(() -> read(newer, true)).hasMessageContaining("storage version 3.8.0, which is newer");
     }
@@ -176,7 +179,7 @@ class DatabaseFileTest {
             small.with("key", revision(i + 2, 0), "value-" + i);
         }
         Path path = directory.resolve("small");
-        DatabaseWriter.write(small.with("meta", "term", number(1)), path, WorkProgress.UNSEEN);
+        DatabaseWriter.write(small.with("meta", "term", number(1)), path, DiskReserve.none(), WorkProgress.UNSEEN);
         byte[] hostile = Files.readAllBytes(path);
         int page = new String(hostile, ISO_8859_1).indexOf("value-0") / PAGE_BYTES * PAGE_BYTES;
         ByteBuffer head = ByteBuffer.wrap(hostile).order(ByteOrder.LITTLE_ENDIAN);
