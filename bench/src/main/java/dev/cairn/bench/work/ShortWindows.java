@@ -19,8 +19,14 @@ record ShortWindows(Heading heading) implements Workload {
     private static final Figure LIST_CPU = Figure.of("CPU for a list", "ms");
     private static final Figure IDLE_CPU = Figure.of("CPU of a member", "millicores");
 
-    /** The warm-up runs at saturation and with lists, so that the JVM compiles the code of both. */
-    private static final double WARM_UP_SECONDS = 60;
+    /**
+     * The warm-up runs at saturation and with lists, so that the JVM compiles the code of both. Its compilers take about
+     * two minutes for that.
+     */
+    private static final double WARM_UP_SECONDS = 120;
+
+    /** A member that waits between its updates takes other branches, for which the JVM compiles again. */
+    private static final double STEADY_WARM_UP_SECONDS = 20;
 
     private static final int WINDOWS_PER_PART = 5;
     private static final double WINDOW_SECONDS = 2;
@@ -73,7 +79,8 @@ record ShortWindows(Heading heading) implements Workload {
 
     @Override
     public double fillSeconds(Plan plan) {
-        return KubernetesCluster.headline(plan).fillSeconds(setting().members()) + WARM_UP_SECONDS / plan.share();
+        return KubernetesCluster.headline(plan).fillSeconds(setting().members())
+                + (WARM_UP_SECONDS + STEADY_WARM_UP_SECONDS) / plan.share();
     }
 
     @Override
@@ -83,6 +90,7 @@ record ShortWindows(Heading heading) implements Workload {
         Members members = run.kept(setting(), started -> {
             saturating.fill(run, started);
             saturating.measure(run, started, WARM_UP_SECONDS / run.plan().share());
+            steady.measure(run, started, STEADY_WARM_UP_SECONDS / run.plan().share());
         });
         double seconds = WINDOW_SECONDS / run.plan().share();
         Part part = run.current(List.of(Part.values()));
