@@ -26,6 +26,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -60,6 +64,12 @@ public final class Bench implements Callable<Integer> {
             names = "--reference",
             description = "Start script of another build of Cairn, which takes the place of etcd.")
     private Optional<Path> reference = Optional.empty();
+
+    @Option(
+            names = "--together",
+            description =
+                    "With --reference: loads both builds at the same time, so that they meet the same disturbances.")
+    private boolean together;
 
     @Option(names = "--programs", description = "Directory into which the Go modules of bench are built.")
     private Path ownPrograms = Path.of("");
@@ -164,6 +174,10 @@ public final class Bench implements Callable<Integer> {
         if (operations.isPresent() && withoutEtcd) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--operations needs etcd");
         }
+        if (together && (reference.isEmpty() || withoutEtcd || timesOperations())) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "--together needs --reference, and --work or --group without --operations");
+        }
         if (seed.isPresent() && !timesOperations()) {
             throw new CommandLine.ParameterException(spec.commandLine(), "--seed applies only to --operations");
         }
@@ -244,11 +258,11 @@ public final class Bench implements Callable<Integer> {
 
     /** The estimated duration of all runs of the workload. */
     private double seconds(Workload workload, Plan plan) {
-        return servers() * (workload.fillSeconds(plan) + pairs * workload.seconds(plan));
+        return turns() * (workload.fillSeconds(plan) + pairs * workload.seconds(plan));
     }
 
-    private int servers() {
-        return withoutEtcd ? 1 : 2;
+    private int turns() {
+        return withoutEtcd || together ? 1 : 2;
     }
 
     /** @return 0, or 1 if a workload failed */
@@ -297,7 +311,7 @@ public final class Bench implements Callable<Integer> {
         return new Run(server, programs(), scratch, plan, () -> rates(plan, scratch));
     }
 
-    private Rates rates(Plan plan, Path scratch) throws IOException {
+    private synchronized Rates rates(Plan plan, Path scratch) throws IOException {
         if (etcdRate.isEmpty()) {
             try (Run etcd = newRun(programs().etcd(), plan, scratch)) {
                 etcdRate = Optional.of(Rates.search(etcd).sustained());
@@ -314,19 +328,36 @@ public final class Bench implements Callable<Integer> {
         for (int pair = 0; pair < all; pair++) {
             oursRun.beginPair(pair, all);
             etcdRun.beginPair(pair, all);
-            // The order alternates, since the first server of a pair finds the disk and the machine in a different
-            // state.
-            boolean etcdFirst = pair % 2 == 0;
-            Sample first = etcdFirst ? runEtcd(workload, etcdRun) : workload.run(oursRun);
-            Sample second = etcdFirst ? workload.run(oursRun) : runEtcd(workload, etcdRun);
-            measurement.add(etcdFirst ? second : first, etcdFirst ? first : second);
-            overall.finished(servers()
+            if (together) {
+                measureTogether(workload, oursRun, etcdRun, measurement);
+            } else {
+                // The order alternates, since the first server of a pair finds the disk and the machine in a different
+                // state.
+                boolean etcdFirst = pair % 2 == 0;
+                Sample first = etcdFirst ? runEtcd(workload, etcdRun) : workload.run(oursRun);
+                Sample second = etcdFirst ? workload.run(oursRun) : runEtcd(workload, etcdRun);
+                measurement.add(etcdFirst ? second : first, etcdFirst ? first : second);
+            }
+            overall.finished(turns()
                     * (workload.seconds(plan) / workload.windows() + (pair == 0 ? workload.fillSeconds(plan) : 0)));
             progress.printf(
                     "%s %s, pair %d of %d:%s%n",
                     overall.text(System.nanoTime()), workload.name(), pair + 1, all, lastPair(workload, measurement));
         }
         return measurement;
+    }
+
+    /** Returns only when both runs have ended, so that neither is closed while it is in use. */
+    private static void measureTogether(Workload workload, Run oursRun, Run otherRun, Results.Measurement into)
+            throws IOException {
+        try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
+            Future<Sample> other = beside.submit(() -> workload.run(otherRun));
+            into.add(workload.run(oursRun), other.get());
+        } catch (ExecutionException e) {
+            throw new IOException("the reference failed", e.getCause());
+        } catch (InterruptedException e) {
+            throw Waiting.interrupted(e);
+        }
     }
 
     /** Some workloads make etcd fail requests; it is then run again. A failure of our server ends the workload. */
@@ -368,7 +399,7 @@ public final class Bench implements Callable<Integer> {
                 LocalDate.now(ZoneOffset.UTC),
                 Machine.describe(ours, other()),
                 pairs,
-                withoutEtcd ? "runs without etcd" : "interleaved pairs",
+                withoutEtcd ? "runs without etcd" : together ? "simultaneous pairs" : "interleaved pairs",
                 plan.cold()
                         ? "from the first request on"
                         : String.format(Locale.ROOT, "after %.3g s of warm-up", plan.warmUpSeconds()),

@@ -30,6 +30,7 @@ class BenchTest {
         assertThat(refusal("--warm-up=-1")).contains("--warm-up");
         assertThat(refusal("--operations", "--without-etcd")).contains("--operations needs etcd");
         assertThat(refusal("--seed=1", "--group=hot")).contains("--seed applies only");
+        assertThat(refusal("--together", "--group=hot")).contains("--together needs --reference");
         assertThat(refusal("--seconds=0")).contains("--seconds");
     }
 }

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one workload with one of the two servers, from the first pair to the last. Confined to one thread. */
+/** Runs one workload with one of the two servers, from the first pair to the last. Used by one thread at a time. */
 public final class Run implements AutoCloseable {
     /** The minimum duration of a run of etcd's tool, so that all its clients have started. */
     private static final double CHUNK_SECONDS = 1;
