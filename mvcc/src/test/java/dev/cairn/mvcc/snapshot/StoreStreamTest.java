@@ -21,10 +21,13 @@ import dev.cairn.mvcc.testing.Documents;
 import dev.cairn.mvcc.testing.StoreCheck;
 import dev.cairn.proto.etcdserverpb.DeleteRangeRequest;
 import dev.cairn.proto.etcdserverpb.PutRequest;
+import dev.cairn.proto.etcdserverpb.RangeRequest;
+import dev.cairn.proto.mvccpb.KeyValue;
 import dev.cairn.testing.Records;
 import dev.cairn.testing.Seed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -224,5 +227,27 @@ class StoreStreamTest {
         assertThatThrownBy(() -> store.toleratingDamage(() -> send(() -> {})))
                 .isInstanceOf(DamagedStoreException.class)
                 .hasMessageContaining("cannot decompress");
+    }
+
+    /** A member may have such a file on its disk when it is upgraded, and its peers may still send the format. */
+    @Test
+    void shouldLoadTheStreamOfAnEarlierBuild() throws Exception {
+        MemoryBackend.Disk into = new MemoryBackend.Disk();
+        try (InputStream sample = StoreStreamTest.class.getResourceAsStream("cairn-s1.stream");
+                StoreLoader loader = StoreLoader.open(options(into))) {
+            StoreStreamReader reader = new StoreStreamReader(loader, FRAME_BYTES_MAX);
+            reader.write(ByteBuffer.wrap(sample.readAllBytes()));
+            assertThat(loader.finish().index()).isEqualTo(7);
+            assertThat(reader.finish()).hasValue(loader.hash());
+        }
+        try (MvccStore loaded = MvccStore.open(options(into))) {
+            RangeRequest get = RangeRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("long"))
+                    .build();
+            assertThat(KeyValue.parseFrom(loaded.range(get).keyValues().getFirst())
+                            .getValue()
+                            .toStringUtf8())
+                    .isEqualTo("compressed ".repeat(100));
+        }
     }
 }
