@@ -20,8 +20,8 @@ record ShortWindows(Heading heading) implements Workload {
     private static final Figure IDLE_CPU = Figure.of("CPU of a member", "millicores");
 
     /**
-     * The warm-up runs at saturation and with lists, so that the JVM compiles the code of both. Its compilers take about
-     * two minutes for that.
+     * The warm-up runs at saturation and with lists, so that the JVM compiles the code of both. Its compilers take
+     * about two minutes for that.
      */
     private static final double WARM_UP_SECONDS = 120;
 
