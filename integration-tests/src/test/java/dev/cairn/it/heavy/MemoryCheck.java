@@ -25,6 +25,14 @@ final class MemoryCheck {
     /** Work that is in progress changes the accounts between their reading and the collection, but not for long. */
     private static final int ATTEMPTS = 3;
 
+    private static final String HEAP_PAGE = "/debug/pprof/heap?gc=1";
+
+    /**
+     * The account of requests includes the longest head that each open connection has received. This query makes that
+     * the request for the metrics, whether or not the client has replaced its connection since it read the heap.
+     */
+    private static final String PADDING = "?" + "x".repeat(HEAP_PAGE.length());
+
     private static final List<String> OF_CALLS = List.of("requests", "responses", "watchers", "events", "compacted");
     private static final Pattern ACCOUNT = Pattern.compile("cairn_memory_used_bytes\\{account=\"(\\w+)\"} (\\S+)");
 
@@ -40,13 +48,15 @@ final class MemoryCheck {
         this.pages = pages;
         this.metricsPath = metricsPath;
         idleHeap = liveHeap();
+        // A head is counted after it is passed on, so the first response may not include it yet.
+        var _ = accounts();
         idle = accounts();
         assertThat(idle).as("accounts of %s", name).isNotEmpty();
     }
 
     private Map<String, Long> accounts() {
         Map<String, Long> accounts = new TreeMap<>();
-        ACCOUNT.matcher(pages.apply(metricsPath))
+        ACCOUNT.matcher(pages.apply(metricsPath + PADDING))
                 .results()
                 .forEach(match -> accounts.put(match.group(1), (long) Double.parseDouble(match.group(2))));
         return accounts;
@@ -54,7 +64,7 @@ final class MemoryCheck {
 
     /** The page is the histogram of jcmd, without the start of a JVM for each reading. */
     private LiveHeap liveHeap() {
-        return new LiveHeap(pages.apply("/debug/pprof/heap?gc=1"));
+        return new LiveHeap(pages.apply(HEAP_PAGE));
     }
 
     private static long sum(Map<String, Long> accounts) {
