@@ -701,7 +701,9 @@ public final class StoreFlusher implements Flusher {
             KeyState state = newest.state();
             state.encode(ReadView.IDX.reserve(txn, newest.key(), state.bytes()));
             for (Version version = newest; version != null; version = version.older()) {
-                version.writeMilestone(txn);
+                if (version.followsMilestone()) {
+                    version.writeMilestone(txn);
+                }
             }
             countRow(++rows);
         }
@@ -727,7 +729,9 @@ public final class StoreFlusher implements Flusher {
         RevisionWriter.Batch batch = revisions.begin(txn);
         batch.append(version);
         batch.finish();
-        version.writeMilestone(txn);
+        if (version.followsMilestone()) {
+            version.writeMilestone(txn);
+        }
     }
 
     private void countRow(int row) {

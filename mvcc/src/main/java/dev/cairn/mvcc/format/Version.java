@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.cairn.mvcc.Event;
 import dev.cairn.mvcc.Revision;
 import dev.cairn.mvcc.backend.WriteTxn;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,14 +49,16 @@ public record Version(
         return version;
     }
 
-    /** The previous version is now superseded. If it is a milestone, this records it in {@code hist}. */
+    /** Whether this version supersedes a milestone, which then belongs in {@code hist}. */
+    public boolean followsMilestone() {
+        return previous != null && Layout.isAfterMilestone(state.step());
+    }
+
+    /** Records the previous version in {@code hist}, unless it is a tombstone that was compacted before this write. */
     public void writeMilestone(WriteTxn txn) {
-        if (previous == null || !Layout.isAfterMilestone(state.step())) {
-            return;
-        }
-        // A tombstone can be compacted before the version after it is flushed.
-        if (!previousTombstone || txn.get(Layout.REV, Layout.revisionKey(previous)) != null) {
-            txn.reserve(Layout.HIST, Layout.histKey(state.id(), previous), 1).put((byte) (previousTombstone ? 1 : 0));
+        Revision milestone = Objects.requireNonNull(previous);
+        if (!previousTombstone || txn.get(Layout.REV, Layout.revisionKey(milestone)) != null) {
+            txn.reserve(Layout.HIST, Layout.histKey(state.id(), milestone), 1).put((byte) (previousTombstone ? 1 : 0));
         }
     }
 

@@ -237,7 +237,9 @@ public final class StoreLoader implements StoreStreamReader.Visitor, AutoCloseab
             return;
         }
         state.encode(ReadView.IDX.reserve(txn, each.key(), state.bytes()));
-        version.writeMilestone(txn);
+        if (version.followsMilestone()) {
+            version.writeMilestone(txn);
+        }
         boolean lived = before != null && !wasDeleted;
         keys += (state.tombstone() ? 0 : 1) - (lived ? 1 : 0);
         hash += ContentHash.ofKey(txn, state) - ContentHash.ofKey(txn, before);
