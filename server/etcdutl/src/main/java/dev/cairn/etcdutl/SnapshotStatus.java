@@ -29,7 +29,6 @@ record SnapshotStatus(int hash, long revision, int keys, long bytes, String vers
 
     /** Reads the whole file. */
     static SnapshotStatus of(Path path) throws IOException {
-
         try (BoltFile file = DatabaseFile.openPages(path)) {
             file.check();
             Reading reading = new Reading(path);

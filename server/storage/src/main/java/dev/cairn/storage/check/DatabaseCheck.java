@@ -27,7 +27,6 @@ public final class DatabaseCheck {
 
     /** @return the last entry that the file includes; empty when it cannot be determined */
     public static Optional<AppliedState> run(Path path, Findings findings) {
-
         try {
             if (DatabaseFile.hasHash(path)) {
                 DatabaseFile.checkHash(path, findings);

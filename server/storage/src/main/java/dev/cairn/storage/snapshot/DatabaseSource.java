@@ -33,7 +33,6 @@ final class DatabaseSource implements AutoCloseable {
     private int bucket;
     private boolean insideRevisions;
     private boolean planned;
-
     private @Nullable BoltWriter writer;
 
     /**

@@ -62,9 +62,9 @@ public final class DatabaseWriter {
         private long reportedAt;
 
         Writing(BoltWriter writer, long all, DiskReserve reserve, WorkProgress progress) {
-            this.reserve = reserve;
             this.writer = writer;
             this.all = all;
+            this.reserve = reserve;
             this.progress = progress;
         }
 
