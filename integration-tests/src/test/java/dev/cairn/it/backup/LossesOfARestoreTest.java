@@ -73,6 +73,10 @@ class LossesOfARestoreTest {
                 .toArray(String[]::new));
     }
 
+    private Command.Result plan(Path dataDirectory) {
+        return Etcdutl.ours("recover", dataDirectory.toString(), "--backups=" + backups);
+    }
+
     private Command.Result export(long revision, String... flags) {
         Stream<String> command = Stream.of(
                 "backup",
@@ -131,9 +135,7 @@ class LossesOfARestoreTest {
         assertThat(recover("--backups=" + backups).success()).contains("They have newer writes", "as abandoned");
         assertHasAllAndContinuesItsBackups();
 
-        assertThat(Etcdutl.ours("recover", old.toString(), "--backups=" + backups)
-                        .err())
-                .contains("a later cluster");
+        assertThat(plan(old).err()).contains("a later cluster");
         assertThat(Etcdutl.ours("recover", "--yes", old.toString(), "--without-backups")
                         .success())
                 .doesNotContain("abandoned");
@@ -144,6 +146,33 @@ class LossesOfARestoreTest {
         putBack(backups);
         assertThat(recover("--backups=" + backups).success()).contains("It has all their writes");
         assertHasAllAndContinuesItsBackups();
+    }
+
+    @Test
+    void shouldTakeAMarkForAChoiceOnlyIfTheRestoreHasSeenTheBranch() throws IOException {
+        Path first = directory.resolve("first");
+        putAndArchive("early");
+        server.terminate(LIMIT);
+        DataFiles.copy(server.dataDirectory(), first);
+        server.start();
+        export(putAndArchive("point")).success();
+        restore().success();
+        Path unstarted = directory.resolve("unstarted");
+        DataFiles.copy(server.dataDirectory(), unstarted);
+        server.start();
+        putAndArchive("late");
+        server.terminate(LIMIT);
+
+        // This leaves in the backups what a command leaves that fails before its files are in place.
+        assertThat(recover("--backups=" + backups).success()).contains("as abandoned");
+        assertThat(plan(unstarted).success()).contains("They have newer writes");
+        assertThat(plan(first).err()).contains("a later cluster");
+
+        Directories.deleteTree(server.dataDirectory());
+        restore().success();
+        assertThat(plan(server.dataDirectory()).success())
+                .as("a second restore of the file has discarded the writes of the first")
+                .doesNotContain("They have newer writes");
     }
 
     @Test

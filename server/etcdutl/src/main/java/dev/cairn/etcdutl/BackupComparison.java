@@ -31,12 +31,14 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
      * The comparison with the place that reaches furthest; empty if none has a full backup of the survivor's cluster.
      *
      * @param bootstrapId that of the survivor; 0 if it knows none, as after a restore that it has not run yet
+     * @param seen the highest revision that the restore which made the survivor knew of; 0 if there was none
      * @param terms the term of each timeline that the survivor knows
      */
     static Optional<BackupComparison> of(
             List<BackupSource> places,
             Survivor survivor,
             long bootstrapId,
+            long seen,
             Map<Long, Long> terms,
             Path scratch,
             WorkProgress progress)
@@ -44,7 +46,8 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
         List<BackupComparison> all = new ArrayList<>();
         for (BackupSource place : places) {
             Optional<BranchChoice> choice = place.openUnlessEmpty(scratch, progress);
-            Optional<Branch> own = choice.isEmpty() ? Optional.empty() : ownBranch(choice.get(), survivor, bootstrapId);
+            Optional<Branch> own =
+                    choice.isEmpty() ? Optional.empty() : ownBranch(choice.get(), survivor, bootstrapId, seen);
             if (own.isPresent()) {
                 BackupSource.Found found = choice.orElseThrow()
                         .find(
@@ -58,12 +61,12 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
                 .max(Comparator.comparingLong(each -> each.found().point().index()));
     }
 
-    private static Optional<Branch> ownBranch(BranchChoice choice, Survivor survivor, long bootstrapId)
+    private static Optional<Branch> ownBranch(BranchChoice choice, Survivor survivor, long bootstrapId, long seen)
             throws IOException {
         long revision = Objects.requireNonNull(survivor.content()).revision();
         Map<Boolean, List<Branch>> byOwn = choice.branches().stream()
                 .filter(branch -> !branch.files().fulls().isEmpty())
-                .collect(Collectors.partitioningBy(branch -> isOwn(branch, survivor, bootstrapId)));
+                .collect(Collectors.partitioningBy(branch -> isOwn(branch, survivor, bootstrapId, seen)));
         List<Branch> own = Objects.requireNonNull(byOwn.get(true));
         List<Branch> live = own.stream().filter(branch -> !branch.abandoned()).toList();
         if (live.size() > 1) {
@@ -72,7 +75,8 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
         }
         Instant last = own.isEmpty() ? Instant.MIN : own.getLast().files().newest();
         List<Branch> later = Objects.requireNonNull(byOwn.get(false)).stream()
-                .filter(branch -> !branch.abandoned() && branch.files().highestRevision() > revision)
+                .filter(branch -> live.isEmpty() ? !isDiscarded(branch, seen) : !branch.abandoned())
+                .filter(branch -> branch.files().highestRevision() > revision)
                 .filter(branch -> branch.files().newest().isAfter(last))
                 .toList();
         if (!later.isEmpty()) {
@@ -83,15 +87,21 @@ record BackupComparison(BackupSource source, BackupSource.Found found, boolean i
     }
 
     /**
-     * Without a bootstrap ID, an abandoned branch with the cluster's ID is that of an earlier restore of the same file.
+     * The mark alone proves nothing, because a command sets it before it has succeeded. The restore that made the
+     * survivor has discarded only branches that had begun by then.
      */
-    private static boolean isOwn(Branch branch, Survivor survivor, long bootstrapId) {
+    private static boolean isDiscarded(Branch branch, long seen) {
+        return branch.abandoned() && branch.files().fulls().getFirst().revision() <= seen;
+    }
+
+    /** Without a bootstrap ID, a discarded branch with the cluster's ID is that of an earlier restore of the file. */
+    private static boolean isOwn(Branch branch, Survivor survivor, long bootstrapId, long seen) {
         if (bootstrapId != 0) {
             return branch.directory().endsWith("-" + BackupDirectory.hex(bootstrapId));
         }
         Survivor.Log log = survivor.log();
         return log != null
-                && !branch.abandoned()
+                && !isDiscarded(branch, seen)
                 && branch.directory()
                         .startsWith(BackupDirectory.hex(log.identity().clusterId()));
     }

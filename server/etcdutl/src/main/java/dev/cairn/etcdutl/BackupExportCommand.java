@@ -114,7 +114,7 @@ final class BackupExportCommand implements Callable<Integer> {
                     .view()
                     .voters();
             SnapshotRestore raising = new SnapshotRestore(members, 0, 0, source.revisionBump(0));
-            DiskReserve reserve = DiskReserve.before(part.toAbsolutePath().resolveSibling("."), content.bytes());
+            DiskReserve reserve = DiskReserve.beforeFile(part, content.bytes());
             bytes = DatabaseWriter.write(raising.restored(content), part, reserve, progress);
         }
         Files.write(part, DatabaseFile.sha256(part, bytes, progress), StandardOpenOption.APPEND);

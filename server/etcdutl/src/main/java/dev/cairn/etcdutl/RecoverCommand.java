@@ -14,6 +14,7 @@ import dev.cairn.files.Directories;
 import dev.cairn.member.guard.DirectoryIdFile;
 import dev.cairn.member.guard.DirectoryIds;
 import dev.cairn.member.membership.Member;
+import dev.cairn.member.restore.PendingRaise;
 import dev.cairn.member.restore.RevisionBump;
 import dev.cairn.member.stop.StartException;
 import dev.cairn.storage.directory.StoppedMember;
@@ -171,7 +172,7 @@ final class RecoverCommand implements Callable<Integer> {
         Map<Long, Long> terms = ids == null ? Map.of() : Timelines.storedTerms(member.wal(), ids.directory());
         List<BackupSource> places = withoutBackups ? List.of() : openBackups();
         Optional<BackupComparison> compared =
-                compare(places, plan.chosen(), ids == null ? 0 : ids.bootstrapId(), terms);
+                compare(places, plan.chosen(), member.wal(), ids == null ? 0 : ids.bootstrapId(), terms);
         boolean missesBackups = places.isEmpty() && !terms.isEmpty() && !withoutBackups;
         report.plan(plan, initialMember, bump, compared);
         if (missesBackups) {
@@ -222,14 +223,15 @@ final class RecoverCommand implements Callable<Integer> {
     }
 
     private Optional<BackupComparison> compare(
-            List<BackupSource> places, Survivor chosen, long bootstrapId, Map<Long, Long> terms)
+            List<BackupSource> places, Survivor chosen, Path wal, long bootstrapId, Map<Long, Long> terms)
             throws CommandException, IOException {
         if (places.isEmpty()) {
             return Optional.empty();
         }
         Path scratch = Files.createTempDirectory("cairn-backup-");
         try (ProgressLine progress = new ProgressLine(err())) {
-            return BackupComparison.of(places, chosen, bootstrapId, terms, scratch, progress);
+            return BackupComparison.of(
+                    places, chosen, bootstrapId, PendingRaise.load(wal).seen(), terms, scratch, progress);
         } catch (IOException e) {
             throw unusableBackups(e);
         } finally {

@@ -41,6 +41,11 @@ public final class DiskReserve {
         return new DiskReserve(directory, Math.min(BYTES, freeBytes(directory) / 2));
     }
 
+    /** As {@link #before}, in the directory of this file. */
+    public static DiskReserve beforeFile(Path file, long expectedBytes) {
+        return before(file.toAbsolutePath().resolveSibling("."), expectedBytes);
+    }
+
     /** For data that is kept in memory. */
     public static DiskReserve none() {
         return new DiskReserve(null, 0);

@@ -85,7 +85,7 @@ public final class DatabaseExport {
                 planned = database.plan();
                 progress.measured();
             }
-            DiskReserve reserve = DiskReserve.before(file.toAbsolutePath().resolveSibling("."), database.bytes());
+            DiskReserve reserve = DiskReserve.beforeFile(file, database.bytes());
             ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
             long written = 0;
             do {
