@@ -24,6 +24,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -60,7 +62,8 @@ class DisastersTest {
         RESTORE_OLD_FILE
     }
 
-    private record Export(Path file, List<String> keys) {}
+    /** @param namesAll whether the file has all three members */
+    private record Export(Path file, List<String> keys, boolean namesAll) {}
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
@@ -149,6 +152,8 @@ class DisastersTest {
         if (way == Way.RECOVER_UNSTARTED) {
             DataFiles.copy(data(survivor), copy);
         }
+        // The first full backup of a recovered cluster may precede the return of the other members.
+        boolean namesAll = !isAlone;
         long first = startAndCheck(kill == null ? null : KILLS_OF_REPLACE.get(disasters % KILLS_OF_REPLACE.size()));
         long point = awaitBackedUp();
         if (way == Way.RECOVER_STALE) {
@@ -177,7 +182,7 @@ class DisastersTest {
             case RESTORE_POINT -> {
                 Path file = directory.resolve(disasters + ".db");
                 run(null, 0, "backup", "export", backups.toString(), file.toString(), "--to-revision=" + point);
-                exports.add(new Export(file, and(kept, writer.keys(first, point))));
+                exports.add(new Export(file, and(kept, writer.keys(first, point)), namesAll));
                 restore(exports.getLast(), kill, writer.keys(point + 1, last));
             }
             case RESTORE_OLD_FILE -> restore(exports.getFirst(), kill, writer.keys(first, last));
@@ -186,15 +191,14 @@ class DisastersTest {
 
     private void restore(Export export, @Nullable FailPoint kill, List<String> later) throws IOException {
         survivor = disasters % 3;
+        String members = IntStream.range(0, 3)
+                .mapToObj(member -> "m" + member + "=" + cluster.member(member).peerUrl())
+                .collect(Collectors.joining(",", "--initial-cluster=", ""));
         for (int member = 0; member < 3; member++) {
-            String file = export.file().toString();
-            run(
-                    member == survivor ? kill : null,
-                    member,
-                    "member",
-                    "restore",
-                    file,
-                    "--config-file=" + settings(member));
+            List<String> arguments = and(
+                    List.of("member", "restore", export.file().toString(), "--config-file=" + settings(member)),
+                    export.namesAll() ? List.of() : List.of(members));
+            run(member == survivor ? kill : null, member, arguments.toArray(String[]::new));
         }
         kept = export.keys();
         undone = later;
