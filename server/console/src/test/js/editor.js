@@ -13,7 +13,7 @@ test("lines keep their ends when others are added and removed", () => {
   assert.equal(ends.join(["b", "new", "c", "d"]), "b\nnew\r\nc\rd");
 });
 
-test("lines keep their ends through Undo and through pasting", () => {
+test("lines keep their ends when they are moved or pasted", () => {
   const ends = new LineEnds("a\r\nb\nc");
   const all = { start: { row: 0 }, end: { row: 2 }, lines: ["a", "b", "c"] };
   ends.apply({ action: "remove", ...all });
@@ -22,6 +22,24 @@ test("lines keep their ends through Undo and through pasting", () => {
   ends.expect("x\ry");
   ends.apply({ action: "insert", start: { row: 2 }, end: { row: 3 }, lines: ["x", "y"] });
   assert.equal(ends.join(["a", "b", "x", "yc"]), "a\r\nb\nx\ryc");
+});
+
+test("Undo and Redo put back the end that each step has removed", () => {
+  const ends = new LineEnds("a\r\nb\nc\rd");
+  const step = (command, action) => {
+    ends.run(command);
+    ends.apply({ action, start: { row: 0 }, end: { row: 1 }, lines: ["", ""] });
+    return ends.join(["", "", ""]);
+  };
+  step("del", "remove");
+  assert.equal(step("del", "remove"), "\r");
+  assert.equal(step("insertstring", "insert"), "\r\n\r");
+  step("undo", "remove");
+  assert.equal(step("undo", "insert"), "\n\r");
+  assert.equal(step("undo", "insert"), "\r\n\n\r");
+  step("redo", "remove");
+  step("redo", "remove");
+  assert.equal(step("redo", "insert"), "\r\n\r");
 });
 
 test("a key is plain text unless it has hidden bytes", () => {

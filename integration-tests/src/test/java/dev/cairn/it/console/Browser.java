@@ -31,6 +31,8 @@ import org.awaitility.core.ConditionTimeoutException;
  * reaches only the test's servers.
  */
 public final class Browser implements AutoCloseable {
+    static final String BACKSPACE = "\uE003";
+    static final String HOME_KEY = "\uE011";
     static final String ENTER = "\uE007";
     static final String TAB = "\uE004";
     static final String ESCAPE = "\uE00C";
@@ -159,11 +161,16 @@ public final class Browser implements AutoCloseable {
     /** Replaces the text of the editor, as by pasting. */
     Browser edit(String text) {
         clickAt("//div[contains(@class, 'ace_scroller')]");
-        devTools("Input.dispatchKeyEvent", Map.of("type", "rawKeyDown", "modifiers", 2, "windowsVirtualKeyCode", (int)
-                'A'));
+        pressWithControl('A');
         evaluate("(() => { const clipboardData = new DataTransfer(); clipboardData.setData('text/plain', "
                 + new Gson().toJson(text)
                 + "); document.activeElement.dispatchEvent(new ClipboardEvent('paste', {clipboardData})); })()");
+        return this;
+    }
+
+    Browser pressWithControl(char letter) {
+        devTools("Input.dispatchKeyEvent", Map.of("type", "rawKeyDown", "modifiers", 2, "windowsVirtualKeyCode", (int)
+                letter));
         return this;
     }
 

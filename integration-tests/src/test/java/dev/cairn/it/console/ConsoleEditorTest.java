@@ -110,6 +110,21 @@ class ConsoleEditorTest extends ProxiedConsole {
     }
 
     @Test
+    void shouldPutBackEachLineEndAtUndoAndTakeATab() {
+        site.put("/joined", "a%0D%0Ab%0Ac%0Dd");
+        String join = Browser.DOWN + Browser.HOME_KEY + Browser.BACKSPACE;
+        open("#keys?key=/joined")
+                .click("Edit")
+                .sees("Language")
+                .press(join.repeat(3))
+                .sees("abcd");
+        browser.pressWithControl('Z').pressWithControl('Z').pressWithControl('Z');
+        browser.pressWithControl('A').press(Browser.RIGHT + Browser.TAB);
+        browser.click("Review").click("Save").sees("version 2");
+        assertThat(site.values("/joined")).containsExactly("a%0D%0Ab%0Ac%0Dd%09");
+    }
+
+    @Test
     void shouldConvertBetweenTextAndHex() {
         site.put("/hex", "%FFa");
         open("#keys?key=/hex").click("Edit").sees("ff 61").click("Hex").sees("not UTF-8", "ff 61");

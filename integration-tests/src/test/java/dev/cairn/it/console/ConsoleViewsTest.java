@@ -78,6 +78,28 @@ class ConsoleViewsTest extends ProxiedConsole {
         browser.sees(leases.get(2) + " holder");
     }
 
+    @Test
+    void shouldShowTheKeysOfALeaseInOrderAndTheMatchOfASearchFirst() {
+        String lease = grant();
+        // In Base64, "/leased/t" sorts before "/leased/a".
+        for (String name : List.of("t", "c", "b", "a")) {
+            site.ctl("put /leased/" + name + " value --lease=" + lease);
+        }
+        open("#leases?prefix=/leased/").seesPattern("/leased/a\\s+/leased/b\\s+/leased/c");
+        open("#leases?search=leased/t").seesPattern("/leased/t\\s+/leased/a\\s+/leased/b");
+        open("#leases?id=abc").sees("This address names no lease.");
+        site.ctl("lease revoke " + lease);
+    }
+
+    @Test
+    void shouldLeaveNoBoxAfterAnErrorNotice() {
+        open("#keys").sees("New key").evaluate("void import('./dom.js').then((dom) => dom.notify('Broken.', 'error'))");
+        browser.sees("Broken.").seesNo("Broken.");
+        assertThat(browser.evaluate("document.getElementById('notice').offsetHeight")
+                        .getAsInt())
+                .isZero();
+    }
+
     private String grant() {
         return site.ctl("lease grant 900").split(" ")[1].replaceFirst("^0+", "");
     }

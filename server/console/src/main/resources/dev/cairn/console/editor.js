@@ -82,6 +82,8 @@ class Editor {
 
     this.#ace = ace.edit(this.#area, OPTIONS);
     this.#ace.session.on("change", (delta) => this.#changed(delta));
+    this.#ace.commands.on("exec", ({ command }) => this.#lineEnds.run(command.name));
+    this.#ace.commands.on("afterExec", () => this.#lineEnds.run());
     this.#ace.on("paste", ({ text }) => this.#lineEnds.expect(text));
     // These open panels that are not shipped.
     this.#ace.commands.removeCommands(["showSettingsMenu", "openCommandPalette", "gotoline"]);

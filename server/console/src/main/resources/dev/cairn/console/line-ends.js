@@ -6,12 +6,22 @@ export class LineEnds {
   #ends;
   #usual;
 
-  /** The ends of the texts that were removed or pasted, by their lines. Undo keeps such texts too. */
+  /** The editor's command that is running, and the ends of the texts that it has removed or pastes, by their lines. */
+  #command;
   #known = new Map();
+
+  /** The removed ends that Undo and Redo will put back, the next one last. */
+  #history = { undo: [], redo: [] };
 
   constructor(text) {
     this.#ends = text.match(LINE_END) ?? [];
     this.#usual = this.#ends[0] ?? "\n";
+  }
+
+  /** Announces that a command begins, or without a name that it has ended. */
+  run(command) {
+    this.#command = command;
+    this.#known.clear();
   }
 
   /** Announces a text that is about to be inserted. */
@@ -21,16 +31,26 @@ export class LineEnds {
 
   /** Follows a change of Ace's document. A line that is typed ends like the first one did. */
   apply({ action, start, end, lines }) {
+    const replayed = this.#history[this.#command];
+    if (!replayed) {
+      this.#history.redo = [];
+    }
     if (lines.length === 1) {
       return;
     }
     const text = lines.join("\n");
     const before = this.#ends.slice(0, start.row);
     if (action === "insert") {
-      const inserted = this.#known.get(text) ?? Array(lines.length - 1).fill(this.#usual);
+      const inserted =
+        replayed?.splice(1 - lines.length).reverse() ??
+        this.#known.get(text) ??
+        Array(lines.length - 1).fill(this.#usual);
       this.#ends = before.concat(inserted, this.#ends.slice(start.row));
     } else {
-      this.#known.set(text, this.#ends.slice(start.row, end.row));
+      const removed = this.#ends.slice(start.row, end.row);
+      const inverse = this.#command === "undo" ? "redo" : "undo";
+      this.#known.set(text, removed);
+      this.#history[inverse] = this.#history[inverse].concat(removed.toReversed());
       this.#ends = before.concat(this.#ends.slice(end.row));
     }
   }
