@@ -111,6 +111,15 @@ class ConsoleAccessTest {
         browser.click("New key").type("key", "/app/x" + Browser.ENTER).sees("lack the right to write /app/x");
         browser.click("Cancel").click("Discard").type("prefix", "/team/" + Browser.ENTER);
         browser.sees("needs the right to read /team/");
+        browser.click("Delete unseen")
+                .type("key", "/team/x")
+                .type("confirmation", "delete" + Browser.ENTER)
+                .sees("Deleted 1 key");
+        ctl(server, "put /team/a 1 --user=root:secret", "put /team/b 2 --user=root:secret");
+        browser.click("Delete prefix")
+                .sees("cannot show")
+                .type("confirmation", "delete" + Browser.ENTER)
+                .sees("Deleted 2 keys");
 
         browser.click("Leases").sees("/app/color").click("Revoke").sees("You lack it for /app/color");
         browser.click("Watch").clickAt("//button[.='Watch']").sees("Watching");
@@ -129,6 +138,21 @@ class ConsoleAccessTest {
                 .click("Review");
         endLogin(server);
         logIn(browser.click("Save"), "ada").sees("Saved as revision", "kept");
+
+        ctl(
+                server,
+                "role grant-permission team --prefix readwrite /both/ --user=root:secret",
+                "put /both/a 1 --user=root:secret",
+                "del /both/a --user=root:secret");
+        endLogin(server);
+        logIn(browser.click("Deleted"), "ada")
+                .click("prefix /both/")
+                .click("Restore")
+                .sees("Restore 1 key");
+        endLogin(server);
+        // The view behind the dialog ends with the login.
+        browser.sees("Password").confirm("Restore");
+        logIn(browser, "ada").sees("Restored 1 key");
 
         browser.click("Cluster").sees("never compacted");
         endLogin(server);

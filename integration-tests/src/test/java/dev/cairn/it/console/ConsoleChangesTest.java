@@ -123,6 +123,26 @@ class ConsoleChangesTest extends ProxiedConsole {
     }
 
     @Test
+    void shouldAskBeforeAGrantTakesARightAway() {
+        site.ctl("role add narrow");
+        site.ctl("role grant-permission narrow --prefix read /n/");
+        open("#users?role=narrow")
+                .click("Grant permission")
+                .type("key", "/n/")
+                .click("READWRITE")
+                .click("Save")
+                .sees("done");
+        open("#users?role=narrow")
+                .click("Grant permission")
+                .type("key", "/n/")
+                .click("Save")
+                .sees("replaces READWRITE");
+        assertThat(site.ctl("role get narrow")).containsPattern("Write:\\s+\\[/n/");
+        browser.click("Do it anyway").click("Save").sees("Grant permission: done");
+        assertThat(site.ctl("role get narrow")).doesNotContainPattern("Write:\\s+\\[/n/");
+    }
+
+    @Test
     void shouldNameRefusedKeysAndCountOwnWritesAsWritten() throws IOException {
         Map<String, String> pairs = pairs("/quota/", 80);
         pairs.put("/quota/0-large", "x".repeat(1_700_000));
@@ -303,5 +323,14 @@ class ConsoleChangesTest extends ProxiedConsole {
                         .getAsInt())
                 .isZero();
         browser.type("max_keys", "6" + Browser.ENTER).sees("0 of 6").seesNo("0 of 5");
+
+        browser.clickAt("//tr[td='/limit/']//button").sees("Change quota");
+        site.utl("quota set /limit/ --max-keys=6 --max-bytes=9999");
+        browser.click("Save")
+                .sees("Not done", "max_bytes=9999")
+                .click("Do it anyway")
+                .click("Save")
+                .sees("quota: done");
+        open("#usage").click("New quota").type("max_keys", "1" + Browser.ENTER).sees("Not done", "the whole store");
     }
 }

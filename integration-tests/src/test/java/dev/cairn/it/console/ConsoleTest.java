@@ -325,6 +325,8 @@ class ConsoleTest {
                 // On a busy machine, slowness is a true finding.
                 .seesPattern("Healthy|Warning\\s+[^\\n]*(slow|processor time)")
                 .click("Compact")
+                .sees("the newest is " + revision)
+                .type("revision", Long.toString(revision))
                 .type("confirmation", "compact" + Browser.ENTER)
                 .sees(String.format(Locale.ROOT, "compacted at %,d", revision));
         browser.click("Defragment")

@@ -4,7 +4,7 @@
 import { call, session } from "./api.js";
 import { ask, Dialog } from "./dialog.js";
 import { data, h, muted, notify, prose } from "./dom.js";
-import { field } from "./forms.js";
+import { field, warnings } from "./forms.js";
 import { reloadAll } from "./live.js";
 
 export const NOT_DONE = "Not done";
@@ -22,9 +22,12 @@ class Job {
   #stopping = new AbortController();
   #givingUp = new AbortController();
   #dialog;
+  #shown;
 
-  constructor(dialog) {
+  /** `shown` has the warnings of the dialog's earlier attempts. */
+  constructor(dialog, shown) {
     this.#dialog = dialog;
+    this.#shown = shown;
   }
 
   /** Aborts when the user cancels. */
@@ -63,6 +66,14 @@ class Job {
     }
   }
 
+  /** Ends the attempt with a warning that the review has lacked. The next attempt begins only if the user accepts. */
+  warn(text) {
+    if (!this.#shown.has(text)) {
+      this.#shown.add(text);
+      throw Object.assign(new Error("Read this first."), { details: warnings([text], "Do it anyway") });
+    }
+  }
+
   /** A later attempt continues this one, so the user's choices are locked. */
   progress(done, total) {
     this.#dialog.lock();
@@ -78,10 +89,11 @@ class Job {
  */
 export async function change(title, verb, content, run) {
   const jobs = [];
+  const shown = new Set();
   let result;
   let failure;
   const attempt = async (values) => {
-    jobs.push((dialog.running = new Job(dialog)));
+    jobs.push((dialog.running = new Job(dialog, shown)));
     dialog.report(muted("Waiting for the member…"));
     try {
       result = await run(values, dialog.running);

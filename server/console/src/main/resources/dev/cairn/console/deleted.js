@@ -22,11 +22,17 @@ export function show(parameters, signal) {
   const prefix = prefixIn(parameters);
   const text = parseKey(parameters.search ?? "");
   const request = { prefix: btoa(prefix), text: btoa(text), among: "DELETED" };
-  const load = () => search(request, KEYS_MAX, CALLS_MAX, signal);
+  // A dialog outlasts the view, as at a new login, so it has a signal of its own.
+  const load = (ending) => search(request, KEYS_MAX, CALLS_MAX, ending);
   return [
     rights("deleted"),
     filter("deleted", "Find", keyFields(["Prefix", "prefix", prefix], ["Key contains", "search", text])),
-    live(signal, ONCE, load, (found) => describe(found, { prefix, text, next: found.next, signal, load })),
+    live(
+      signal,
+      ONCE,
+      () => load(signal),
+      (found) => describe(found, { prefix, text, next: found.next, load }),
+    ),
     muted("Deleted keys are kept until the next compaction. A key's history names who deleted it."),
     readOnly("restore keys"),
   ];
@@ -72,13 +78,13 @@ function describe({ entries, next }, searched) {
 }
 
 /** A search lists a key under its last deletion only. A watch tells which other keys that revision has deleted. */
-async function writtenAgain(entries, { prefix, text, next, signal }) {
+async function writtenAgain(entries, { prefix, text, next }) {
   const revision = entries[0].deleted_revision;
   const listed = new Set(entries.map(({ key }) => key));
   const range = { ...prefixRange(prefix), ...(next && { range_end: next }) };
   const request = { ...range, start_revision: revision, filters: ["NOPUT"], fragment: true };
   const others = [];
-  for await (const { events = [], fragment } of watch(request, limited(signal))) {
+  for await (const { events = [], fragment } of watch(request, limited())) {
     for (const { kv } of events) {
       if (kv.mod_revision === revision && !listed.has(kv.key) && decode(kv.key).includes(text)) {
         others.push(kv.key);
@@ -110,7 +116,7 @@ function restore(entries, others, { load }) {
   ];
   let bulk;
   return change(`Restore ${counted(entries.length, "key")}`, "Restore", content, async (values, job) => {
-    bulk ??= new BulkWrite(await lastDeletions(entries, load, values.leased), lastValues);
+    bulk ??= new BulkWrite(lastDeletions(entries, await load(job.signal), values.leased), lastValues);
     await bulk.run(job);
     const { written, changed } = bulk;
     const skipped = [
@@ -124,8 +130,8 @@ function restore(entries, others, { load }) {
 }
 
 /** A key may have been written and deleted again since it was listed. */
-async function lastDeletions(entries, load, withLeased) {
-  const newest = new Map((await load()).entries.map((entry) => [entry.key, entry]));
+function lastDeletions(entries, found, withLeased) {
+  const newest = new Map(found.entries.map((entry) => [entry.key, entry]));
   return entries
     .map((entry) => newest.get(entry.key) ?? entry)
     .filter(({ lease }) => withLeased || !lease)

@@ -8,9 +8,9 @@ import { ask } from "./dialog.js";
 import { fill, h, keyList, keyName, muted } from "./dom.js";
 import { editor } from "./editor.js";
 import { counted } from "./format.js";
-import { field, keyFields } from "./forms.js";
+import { checkbox, field, keyFields } from "./forms.js";
 import { save } from "./save.js";
-import { mayWrite } from "./user.js";
+import { mayRead, mayWrite } from "./user.js";
 import { viewer } from "./value.js";
 
 const PREVIEW_KEYS = 10;
@@ -87,9 +87,26 @@ export async function deleteKey(key, shown) {
   });
 }
 
+/** For keys that the user may write but not read. A preview and a comparison would need that right. */
+export function deleteUnseen(start, isPrefix) {
+  const content = [
+    muted("The console cannot show keys that you may not read. They can be restored until the next compaction."),
+    keyFields(["Key", "key", start, { required: true }]),
+    checkbox("All keys with this prefix", "prefix", isPrefix),
+  ];
+  return guardedChange("Delete unseen keys", "Delete", "delete", content, async ({ key, prefix }, job) => {
+    const range = prefix ? prefixRange(key) : { key: btoa(key) };
+    const { responses } = await job.write("kv/txn", { success: [{ request_delete_range: range }] });
+    return `Deleted ${counted(responses[0].response_delete_range.deleted ?? 0, "key")}.`;
+  });
+}
+
 export async function deletePrefix(prefix) {
   if (!mayWrite(prefix)) {
     throw new Error(`You lack the right to write ${keyText(prefix)}.`);
+  }
+  if (!mayRead(prefix)) {
+    return deleteUnseen(prefix, true);
   }
   const range = prefixRange(prefix);
   const found = await call("kv/range", { ...range, keys_only: true, limit: PREVIEW_KEYS });

@@ -2,7 +2,7 @@
 
 import { keyText, parseKey } from "./bytes.js";
 import { address, bar, card, fill, go, h, keyName, muted } from "./dom.js";
-import { createKey, deleteKey, deletePrefix } from "./edit.js";
+import { createKey, deleteKey, deletePrefix, deleteUnseen } from "./edit.js";
 import { button, checkbox, filter, keyFields, valuesOf } from "./forms.js";
 import { readOnly, rights } from "./hints.js";
 import { describe } from "./key.js";
@@ -10,7 +10,7 @@ import { Folders, Matches, Range } from "./listing.js";
 import { live, ONCE } from "./live.js";
 import { exportKeys, importKeys } from "./transfer.js";
 import { tree } from "./tree.js";
-import { listablePrefixOf, mayRead, mayWrite, prefixIn, readsPrefixes, startOfNewKey } from "./user.js";
+import { listablePrefixOf, mayRead, mayWrite, prefixIn, readsPrefixes, startOfNewKey, writesUnseen } from "./user.js";
 
 const REFRESH_MILLIS = 3000;
 
@@ -84,6 +84,7 @@ class KeysView {
         mayWrite() && [button("New key", () => this.create(this.folder)), button("Import", importKeys)],
         this.isTree && button("Export prefix", () => exportKeys(this.folder)),
         this.isTree && mayWrite() && button("Delete prefix", () => this.deleteFolder(this.folder)),
+        writesUnseen() && button("Delete unseen", () => deleteUnseen(this.selected ?? "", false)),
       ),
     ];
   }

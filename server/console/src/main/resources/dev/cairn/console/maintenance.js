@@ -31,11 +31,7 @@ async function compact() {
   const { header } = await call("kv/range", { key: btoa("\0"), count_only: true });
   const content = [
     muted("The history before this revision is lost for good, deleted keys too. Watches that are behind it end."),
-    field("Revision", "revision", {
-      value: header.revision,
-      pattern: "[0-9]+",
-      required: true,
-    }),
+    field(`Revision (the newest is ${header.revision})`, "revision", { pattern: "[0-9]+", required: true }),
   ];
   return guardedChange("Compact", "Compact", "compact", content, (values, job) =>
     job.write("kv/compaction", { revision: values.revision }),

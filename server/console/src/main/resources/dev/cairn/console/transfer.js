@@ -71,7 +71,7 @@ export function importKeys() {
     const forbidden = parsed.pairs.map(({ key }) => decode(key)).find((key) => !mayRead(key) || !mayWrite(key));
     if (forbidden) {
       throw new Error(
-        `An import needs the rights to read and write all its keys. You lack one for ${keyText(forbidden)}.`,
+        `An import needs the rights to read and write all its keys. You may not ${mayRead(forbidden) ? "write" : "read"} ${keyText(forbidden)}.`,
       );
     }
     await review(file.name, parsed, await plan(parsed.pairs, dialog));

@@ -106,35 +106,50 @@ const limitFields = (quota) =>
     field(label, name, { type: "number", min: 1, value: quota[name] ?? "" }),
   );
 
-function set(job, prefix, limits) {
+const limitsText = (quota) =>
+  Object.keys(LIMITS)
+    .filter((name) => quota?.[name])
+    .map((name) => `${name}=${quota[name]}`)
+    .join(", ");
+
+/** The server replaces a quota without a comparison, so this reads it just before. */
+async function write(job, seen, wanted) {
+  const { quotas = [] } = await call("cairn/quota/list", {}, job.signal);
+  const stored = limitsText(quotas.find(({ quota }) => decode(quota.prefix) === decode(wanted.prefix))?.quota);
+  if (stored !== limitsText(seen) && stored !== limitsText(wanted)) {
+    job.warn(
+      stored ? `This prefix now has a quota with ${stored}, which this replaces.` : "The quota has been removed.",
+    );
+  }
+  return job.write("cairn/quota/set", wanted);
+}
+
+function quotaOf(prefix, limits) {
   const given = Object.entries(limits).filter(([, value]) => value);
   if (given.length === 0) {
     throw new Error("A quota needs at least one limit.");
   }
-  return job.write("cairn/quota/set", { prefix, ...Object.fromEntries(given) });
+  return { prefix, ...Object.fromEntries(given) };
 }
 
-async function create(start) {
-  const { quotas = [] } = await call("cairn/quota/list");
-  return change(
+const create = (start) =>
+  change(
     "New quota",
     "Save",
     [keyFields(["Prefix", "prefix", start]), limitFields({})],
     ({ prefix, ...limits }, job) => {
-      if (quotas.some(({ quota }) => decode(quota.prefix) === prefix)) {
-        throw new Error("This prefix has a quota. Change that one.");
+      const wanted = quotaOf(btoa(prefix), limits);
+      if (!prefix) {
+        job.warn("An empty prefix limits the whole store.");
       }
-      return set(job, btoa(prefix), limits);
+      return write(job, undefined, wanted);
     },
   );
-}
 
 const edit = (quota) =>
   change("Change quota", "Save", [prefixOf(quota), limitFields(quota)], (limits, job) =>
-    set(job, quota.prefix, limits),
+    write(job, quota, quotaOf(quota.prefix, limits)),
   );
 
 const remove = (quota) =>
-  change("Remove quota", "Remove", prefixOf(quota), (values, job) =>
-    job.write("cairn/quota/set", { prefix: quota.prefix }),
-  );
+  change("Remove quota", "Remove", prefixOf(quota), (values, job) => write(job, quota, { prefix: quota.prefix }));

@@ -34,6 +34,8 @@ export const mayRead = (key) => may("READ", key);
 /** Without a key, whether any may be written. */
 export const mayWrite = (key) => writable && may("WRITE", key);
 
+export const writesUnseen = () => writable && granted("WRITE").some(({ key }) => !mayRead(decode(key)));
+
 /** The prefix that the parameters of a view name, or else the first that the user may read. */
 export const prefixIn = ({ prefix = "" }) => parseKey(prefix) || (isRoot() ? "" : (prefixes("READ")[0] ?? ""));
 

@@ -107,13 +107,17 @@ function grant(name) {
     checkbox("All keys with this prefix", "prefix", true),
     checkbox("Every key of the store", "everything"),
   ];
-  return change("Grant permission", "Save", fields, ({ permType, key, prefix, everything }, job) => {
+  return change("Grant permission", "Save", fields, async ({ permType, key, prefix, everything }, job) => {
     if (!key === !everything) {
       throw new Error('Enter a key, or tick "Every key of the store", but not both.');
     }
-    return job.write("auth/role/grant", {
-      name,
-      perm: { permType, ...(prefix || everything ? prefixRange(key) : { key: btoa(key) }) },
-    });
+    const range = prefix || everything ? prefixRange(key) : { key: btoa(key) };
+    const { perm = [] } = await call("auth/role/get", { role: name }, job.signal);
+    const same = perm.find((each) => each.key === range.key && each.range_end === range.range_end);
+    const replaced = same && (same.permType ?? "READ");
+    if (replaced && !permType.includes(replaced)) {
+      job.warn(`${permType} replaces ${replaced}, which the role has for these keys.`);
+    }
+    return job.write("auth/role/grant", { name, perm: { permType, ...range } });
   });
 }
