@@ -136,6 +136,9 @@ class LossesOfARestoreTest {
         assertHasAllAndContinuesItsBackups();
 
         assertThat(plan(old).err()).contains("a later cluster");
+        assertThat(Etcdutl.ours("log", "--since=1h", "--backups=" + backups, "--endpoints=" + server.target())
+                        .err())
+                .contains("add the --branch");
         assertThat(Etcdutl.ours("recover", "--yes", old.toString(), "--without-backups")
                         .success())
                 .doesNotContain("abandoned");

@@ -239,6 +239,9 @@ class UndoTest {
                             .contains(source);
                     assertThat(state("/0/")).isEqualTo(wanted);
                 });
+                assertThat(tool("log --depth=0 --since=1h --until=" + last + " " + backups)
+                                .success())
+                        .isEqualTo(log);
                 client.put("/2", "so that all points are compacted");
                 client.compact(revision());
                 awaitArchive();
@@ -248,6 +251,19 @@ class UndoTest {
                             .success())
                     .isEqualTo(log);
         });
+    }
+
+    @Test
+    void shouldTakeATimeBeforeTheBeginningOfTheCluster() throws IOException {
+        String backups = startWithBackups();
+        Command.Result empty = tool("log --since=1h " + backups);
+        assertThat(empty.success() + empty.err()).contains("Nothing has changed");
+        client.put("/app/key", "value");
+        awaitArchive();
+        assertThat(tool("log --since=1h " + backups).success()).contains("/app/key");
+        assertThat(tool("undo /app/ --to-time=1h " + backups).err())
+                .contains("oldest")
+                .doesNotContain("Exception");
     }
 
     @Test

@@ -64,6 +64,7 @@ final class LogCommand implements Callable<Integer>, KeyDifferences.Printer {
 
     private boolean json;
     private boolean hasTitles;
+    private boolean hasGap;
 
     @Override
     public Integer call() throws Exception {
@@ -98,6 +99,11 @@ final class LogCommand implements Callable<Integer>, KeyDifferences.Printer {
             if (start == null && oldest > 1) {
                 err.println("The history begins after revision " + oldest + ". For earlier changes, add --since"
                         + (past.backups() == null ? " and --backups." : "."));
+            }
+            if (hasGap && past.backups() != null && !past.isForeign()) {
+                err.println(
+                        "For changes from before a restore or a recovery, add the --branch that 'etcdutl backup list'"
+                                + " shows as abandoned.");
             }
             if (!reader.trouble().isEmpty()) {
                 err.println("The backups lack times or changes: " + reader.trouble());
@@ -162,6 +168,7 @@ final class LogCommand implements Callable<Integer>, KeyDifferences.Printer {
 
     @Override
     public void gap(long first, long last) {
+        hasGap = true;
         if (json) {
             out().println(new JsonWriter()
                     .beginObject()

@@ -47,7 +47,7 @@ final class BranchCheck implements ArchiveVisitor {
         // The end of the archive nearly always suffices.
         long recent = Math.clamp(branch.files().highestRevision(), oldest, past.revision());
         for (long first : new long[] {recent, oldest}) {
-            choice.readArchive(branch, new Target.AtRevision(first - 1), this);
+            choice.readArchive(branch, new Target.AtRevision(Math.max(1, first - 1)), this);
             boolean hasEvidence = false;
             for (Deque<KeyValue> samples : List.of(inside, outside)) {
                 for (KeyValue change = samples.poll(); change != null; change = samples.poll()) {

@@ -55,8 +55,9 @@ public final class ChangeReader implements ArchiveVisitor {
     public long read(@Nullable Target start) throws IOException {
         oldest = past.isForeign() ? 1 : past.oldestRevision(range);
         ClusterBackups backups = past.backups();
-        boolean needsTimes = start instanceof Target.AtTime || !until.equals(Instant.MAX);
-        if (needsTimes && backups == null && past.times().seen().getSpansCount() == 0) {
+        boolean lacksTimes = (start instanceof Target.AtTime || !until.equals(Instant.MAX))
+                && past.times().seen().getSpansCount() == 0;
+        if (lacksTimes && backups == null) {
             throw new IOException("etcd keeps no times; give revisions, or " + Past.NEEDS_BACKUPS);
         }
         long after = start instanceof Target.AtRevision(long first) ? Math.max(1, first - 1) : oldest;
@@ -71,7 +72,7 @@ public final class ChangeReader implements ArchiveVisitor {
                 && after >= oldest
                 && (after >= lastRevision || past.times().timeOf(after + 1) != null);
         if (backups != null && (!historySuffices || past.isForeign())) {
-            Branch branch = branch(backups, needsTimes || after < oldest || past.isForeign());
+            Branch branch = branch(backups, lacksTimes || after < oldest || past.isForeign());
             after = branch == null ? after : backups.readArchive(branch, from, this);
         }
         if (!past.isForeign()) {
