@@ -113,6 +113,7 @@ class DisastersTest {
     void shouldComeThroughKnownDisasters() throws IOException {
         suffer(Way.RESTORE_POINT, null);
         suffer(Way.RECOVER_UNSTARTED, FailPoint.RECOVER_BEFORE_EXCHANGE);
+        suffer(Way.RESTORE_POINT, null);
         suffer(Way.RESTORE_OLD_FILE, FailPoint.RECOVER_BEFORE_STAGE);
         startAndCheck(null);
     }
@@ -152,8 +153,6 @@ class DisastersTest {
         if (way == Way.RECOVER_UNSTARTED) {
             DataFiles.copy(data(survivor), copy);
         }
-        // The first full backup of a recovered cluster may precede the return of the other members.
-        boolean namesAll = !isAlone;
         long first = startAndCheck(kill == null ? null : KILLS_OF_REPLACE.get(disasters % KILLS_OF_REPLACE.size()));
         long point = awaitBackedUp();
         if (way == Way.RECOVER_STALE) {
@@ -181,7 +180,15 @@ class DisastersTest {
             }
             case RESTORE_POINT -> {
                 Path file = directory.resolve(disasters + ".db");
-                run(null, 0, "backup", "export", backups.toString(), file.toString(), "--to-revision=" + point);
+                String report = tool("backup", "export", backups.toString(), file.toString(), "--to-revision=" + point)
+                        .success();
+                // The first full backup of a recovered cluster may precede the return of the other members.
+                boolean namesAll = report.contains("Its members are m0, m1, m2.");
+                for (int member = 0; member < 3 && !namesAll; member++) {
+                    assertThat(tool("member", "restore", file.toString(), "--config-file=" + settings(member))
+                                    .err())
+                            .contains("give all members the same --initial-cluster");
+                }
                 exports.add(new Export(file, and(kept, writer.keys(first, point)), namesAll));
                 restore(exports.getLast(), kill, writer.keys(point + 1, last));
             }
@@ -219,7 +226,11 @@ class DisastersTest {
                         .containsPattern("restore of the data directory was (interrupted|not finished)");
             }
         }
-        (clock.isEmpty() ? Etcdutl.ours(arguments) : inOwnProcess(clock, arguments)).success();
+        tool(arguments).success();
+    }
+
+    private Command.Result tool(String... arguments) {
+        return clock.isEmpty() ? Etcdutl.ours(arguments) : inOwnProcess(clock, arguments);
     }
 
     private Command.Result inOwnProcess(Map<String, String> variables, String... arguments) {

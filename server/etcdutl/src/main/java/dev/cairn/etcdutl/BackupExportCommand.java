@@ -108,12 +108,7 @@ final class BackupExportCommand implements Callable<Integer> {
         long bytes;
         try (source) {
             TableSource content = source.open(scratch);
-            // A restore puts in its own members, and takes these unless it is given a list.
-            List<Member> members = new Cluster(
-                            new MemberIdentity(0, 0), source.plan().tables())
-                    .view()
-                    .voters();
-            SnapshotRestore raising = new SnapshotRestore(members, 0, 0, source.revisionBump(0));
+            SnapshotRestore raising = new SnapshotRestore(members(source), 0, 0, source.revisionBump(0));
             DiskReserve reserve = DiskReserve.beforeFile(part, content.bytes());
             bytes = DatabaseWriter.write(raising.restored(content), part, reserve, progress);
         }
@@ -121,8 +116,16 @@ final class BackupExportCommand implements Callable<Integer> {
         RegularFiles.sync(part);
     }
 
+    /** A restore puts in its own members, and takes these unless it is given a list. */
+    private static List<Member> members(PointSource source) {
+        return new Cluster(new MemberIdentity(0, 0), source.plan().tables())
+                .view()
+                .voters();
+    }
+
     private void report(PointSource source, boolean asJson) {
         PointInTime plan = source.plan();
+        List<String> names = members(source).stream().map(Member::name).sorted().toList();
         PrintWriter out = spec.commandLine().getOut();
         if (asJson) {
             out.println(new JsonWriter()
@@ -132,6 +135,8 @@ final class BackupExportCommand implements Callable<Integer> {
                     .field("firstRevision", source.startRevision())
                     .field("branch", BackupDirectory.hex(source.found().branch().id()))
                     .field("fullBackup", source.found().fullBackup())
+                    .name("members")
+                    .strings(names)
                     .name("notes")
                     .strings(source.notes())
                     .name("problems")
@@ -142,6 +147,8 @@ final class BackupExportCommand implements Callable<Integer> {
                     + source.found().fullBackup());
             out.println(
                     "A cluster that is restored from it begins at revision " + source.startRevision() + " or above.");
+            out.println(
+                    "Its members are " + String.join(", ", names) + ". For others, restore it with --initial-cluster.");
         }
     }
 }

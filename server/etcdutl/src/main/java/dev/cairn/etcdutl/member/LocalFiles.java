@@ -7,6 +7,7 @@ import dev.cairn.etcdutl.print.ProgressLine;
 import dev.cairn.files.Directories;
 import dev.cairn.files.FileOwner;
 import dev.cairn.gotext.GoErrors;
+import dev.cairn.member.membership.Member;
 import dev.cairn.member.stop.StartException;
 import dev.cairn.storage.directory.RestoredCluster;
 import dev.cairn.storage.directory.RestoredDirectory;
@@ -146,19 +147,24 @@ public final class LocalFiles implements AutoCloseable {
         new RepairFiles(member, wal).save(record);
     }
 
-    /** The revision of the store; 0 if it is missing or unreadable, which must not prevent a restore. */
-    long revision(PrintWriter err) {
+    /** What the store says of the cluster that a restore replaces. */
+    record OldCluster(long revision, List<Member> members) {
+        static final OldCluster UNKNOWN = new OldCluster(0, List.of());
+    }
+
+    /** A store that is missing or unreadable must not prevent a restore. */
+    OldCluster oldCluster(PrintWriter err) {
         if (lock == null) {
-            return 0;
+            return OldCluster.UNKNOWN;
         }
         // Opening a damaged store could crash this process, so it is examined first.
         try (ProgressLine progress = new ProgressLine(err)) {
-            Survivor.Content content =
-                    DirectoryInspection.of(dataDir, lock, true, progress).content();
-            return content == null ? 0 : content.revision();
+            Survivor survivor = DirectoryInspection.of(dataDir, lock, true, progress);
+            Survivor.Content content = survivor.content();
+            return content == null ? OldCluster.UNKNOWN : new OldCluster(content.revision(), survivor.members());
         } catch (IOException | StartException | RuntimeException e) {
             err.println("The revision of the old data is not known: " + GoErrors.text(e));
-            return 0;
+            return OldCluster.UNKNOWN;
         }
     }
 

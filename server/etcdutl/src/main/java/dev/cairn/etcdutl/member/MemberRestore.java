@@ -90,7 +90,8 @@ public final class MemberRestore {
                 long first = fixed || seenRevision.equals(Optional.of(EXPORTED))
                         ? saved.revision()
                         : Math.max(seen.orElse(0), saved.revision()) + RevisionBump.MARGIN;
-                long old = files.revision(err);
+                LocalFiles.OldCluster oldCluster = files.oldCluster(err);
+                long old = oldCluster.revision();
                 // The leader raises the revision only if it runs Cairn.
                 if (old > first && (fixed || seenRevision.isPresent() || !files.hasStore())) {
                     String step = fixed || seenRevision.equals(Optional.of(EXPORTED))
@@ -99,7 +100,8 @@ public final class MemberRestore {
                     throw new IOException("this member has revision " + old + ", but the restored cluster would begin"
                             + " at " + first + ", so watches would miss events; " + step);
                 }
-                String members = initialCluster.isPresent() ? initialCluster.get() : votersOfFile(name);
+                String members =
+                        initialCluster.isPresent() ? initialCluster.get() : votersOfFile(name, oldCluster.members());
                 RestoredCluster cluster = RestoredCluster.of(
                         name, members, "restored-" + first + "-" + digest, peerUrls, new SystemNames());
                 backups.compare(file, note);
@@ -142,7 +144,7 @@ public final class MemberRestore {
     }
 
     /** In the form of {@code --initial-cluster}. Every member reads the same list from the same file. */
-    private String votersOfFile(String self) throws IOException, ConfigException {
+    private String votersOfFile(String self, List<Member> oldMembers) throws IOException, ConfigException {
         List<Member> voters = DatabaseSummary.read(file).cluster().voters();
         String text = voters.stream()
                 .sorted(Comparator.comparing(Member::name))
@@ -152,6 +154,18 @@ public final class MemberRestore {
         if (!names.contains(self) || names.contains("")) {
             throw new ConfigException("the snapshot has the voters \"" + text + "\", but each needs a name, and " + self
                     + " must be among them; give all members the same --initial-cluster");
+        }
+        // Those members would refuse the file, and this one would begin a cluster without them.
+        List<String> missing = oldMembers.stream()
+                .filter(member -> !member.learner() && !member.name().isEmpty())
+                .map(Member::name)
+                .filter(old -> !names.contains(old))
+                .sorted()
+                .toList();
+        if (!missing.isEmpty()) {
+            throw new ConfigException(
+                    "the snapshot has the voters \"" + text + "\", but this member's cluster also has "
+                            + String.join(", ", missing) + "; give all members the same --initial-cluster");
         }
         return text;
     }
