@@ -144,13 +144,9 @@ class ConsoleAccessTest {
                 "role grant-permission team --prefix readwrite /both/ --user=root:secret",
                 "put /both/a 1 --user=root:secret",
                 "del /both/a --user=root:secret");
+        browser.click("Deleted").click("prefix /both/").click("Restore").sees("Restore 1 key");
         endLogin(server);
-        logIn(browser.click("Deleted"), "ada")
-                .click("prefix /both/")
-                .click("Restore")
-                .sees("Restore 1 key");
-        endLogin(server);
-        // The view behind the dialog ends with the login.
+        // The login page replaces the view, but the dialog stays open.
         browser.sees("Password").confirm("Restore");
         logIn(browser, "ada").sees("Restored 1 key");
 

@@ -131,7 +131,7 @@ class ConsoleChangesTest extends ProxiedConsole {
                 .type("key", "/n/")
                 .click("READWRITE")
                 .click("Save")
-                .sees("done");
+                .sees("Grant permission: done");
         open("#users?role=narrow")
                 .click("Grant permission")
                 .type("key", "/n/")
