@@ -166,7 +166,8 @@ final class SimProcess {
 
     /** Runs after each round of the Raft loop. */
     private int observe(long now) {
-        if (status.lastLeader() == 0 || isOverdue()) {
+        // Before its first state, a member has no address of the leader. A real one takes no clients until then.
+        if (status.lastLeader() == 0 || cluster.view().members().isEmpty() || isOverdue()) {
             lastOutOfTouchAt = world.scheduler().now();
         }
         lastRoundAt = world.scheduler().now();
